@@ -1,9 +1,11 @@
 import { Faults } from '../harness/faults.ts'
 import type { World } from '../operator/world.ts'
 import type { Group } from './group.ts'
-import { Host } from './host.ts'
+import { type Conditions, Host } from './host.ts'
 
 const IDS = 'pqrst'
+/** Names that a fault can affect before their groups exist. */
+const NAMES = ['a', 'b']
 
 /** The processes, and the groups that the application has created on them. */
 export class Deployment {
@@ -14,24 +16,33 @@ export class Deployment {
   readonly groups: Set<Group> = new Set()
   /** The number of groups that were ever created. */
   created = 0
+  readonly #conditions: Conditions
   #added = 0
 
-  constructor(world: World, size: number) {
+  constructor(world: World, size: number, conditions: Conditions = {}) {
     const { clock, random } = world
     this.world = world
+    this.#conditions = conditions
     this.hosts = Array.from({ length: size }, () => this.#newHost())
     for (const host of this.hosts) start(host, this.hosts)
     this.faults = new Faults(world, {
       hosts: () => this.hosts,
       start: (host) => host.resume(),
       maxTimeouts: 10,
+      isWithoutDns: true,
       extra: {
         'a group stops': async ({ replicas }) => {
           if (replicas.size > 0) world.spawn(random.pick([...replicas.values()]).node.close())
         },
+        'a clean restart': (host) => host.restart(),
+        'a disk error': async (host, ms) => {
+          host.hasDiskError = true
+          await clock.sleep(ms)
+          host.hasDiskError = false
+          host.resume()
+        },
         'a group fails': async ({ failing }, ms) => {
-          if (this.groups.size === 0) return
-          const { name } = random.pick([...this.groups])
+          const name = random.pick([...NAMES, ...Array.from(this.groups, (group) => group.name)])
           failing.add(name)
           await clock.sleep(ms)
           failing.delete(name)
@@ -61,7 +72,7 @@ export class Deployment {
   }
 
   #newHost(): Host {
-    return new Host(this.world, IDS.charAt(this.#added++))
+    return new Host(this.world, IDS.charAt(this.#added++), this.#conditions)
   }
 }
 

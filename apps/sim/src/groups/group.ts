@@ -82,7 +82,7 @@ export class Group {
     this.members = [...this.members.filter((host) => host !== from), ...(to ? [to] : [])]
   }
 
-  /** Starts to add a replica that cannot start, and then removes it. */
+  /** Starts to add a replica that cannot start, and then restores the members. */
   async cancelMove(to: Host): Promise<void> {
     const { name } = this
     const isAdded = (): boolean =>
@@ -100,12 +100,8 @@ export class Group {
       await this.#world.eventually(`${name} has a new replica`, () => isOver || isAdded())
       cancel.abort()
       await outcome
-      if (isAdded()) return
-      // A replica from an overwritten change blocks the move until it starts, and shows that it is empty.
-      to.failing.delete(name)
-      await moving
+      await host.move(name, { members: this.members.map(({ id }) => id) })
     })
-    await this.move(to, null)
     to.failing.delete(name)
   }
 

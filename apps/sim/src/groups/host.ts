@@ -1,11 +1,17 @@
+import { inspect } from 'node:util'
 import {
+  type ClusterId,
   type Peer,
   RaftError,
   type StartedNode,
   startNode,
+  StorageError,
   wrapStateMachine,
+  wrapStorage,
+  wrapTransport,
 } from '@coracle/raft-core'
-import { type GroupHost, type GroupOptions, startGroupHost } from '@coracle/raft-core/groups'
+import { type GroupOptions, type StartedGroupHost, startGroupHost } from '@coracle/raft-core/groups'
+import { RECOVERY_TERM_STEP } from '@coracle/raft-core/internal'
 import type { Database } from '@coracle/simulator/world'
 import { sharedStorageOn } from '@coracle/storage-level'
 import { DatabaseMachine, emptyDatabase, type Version } from '../harness/database-machine.ts'
@@ -15,11 +21,34 @@ import { SequenceMachine } from '../harness/sequence-machine.ts'
 import { openEngine, type Table } from '../level/engine.ts'
 import { SimulatedFiles } from '../level/files.ts'
 import type { World } from '../operator/world.ts'
+import type { Lineage } from './name-history.ts'
 
 export interface Replica {
   readonly node: StartedNode<number>
   readonly machine: SequenceMachine | DatabaseMachine
   readonly priority: number
+  /** Undefined until the replica has applied an entry of a leader. */
+  readonly lineage: () => Lineage | undefined
+}
+
+export interface Conditions {
+  /** Adds slow starts and connections, and accepts the warnings that conflicting calls cause. */
+  readonly isHarsh?: boolean
+  /** Adds a partition to some membership changes. */
+  readonly hasFaults?: boolean
+}
+
+/** What a replica has on disk. */
+interface Stored {
+  readonly createdAtMs: number
+  lineage: Lineage | undefined
+  /** The commands that it has applied. */
+  readonly writes: Set<number>
+}
+
+interface Copy {
+  readonly directory: Directory
+  readonly stored: Map<string, Stored>
 }
 
 /** The shared storage, and the files of each group's state machine. */
@@ -37,6 +66,7 @@ interface History {
   /** The index of the latest applied command. */
   applied: number
   isDeleted: boolean
+  cluster?: ClusterId
 }
 
 /** A time limit in election timeouts. It exceeds the longest backoff of a failed replica, one minute. */
@@ -49,11 +79,13 @@ const INJECTED = 'an injected failure'
 const EXPECTED_WARNING = new RegExp(
   `${INJECTED}|the temporary directory is full|does not bootstrap the group`,
 )
+const CONFLICT_WARNING =
+  /cannot join|earlier create|another cluster|created twice|initial voters|[rR]ollback|[Aa]nother group/
 /** The keys of a group's data start with `d` and the group's number. */
 const DATA_KEY = /^64.{16}/
 
 /** A machine whose process runs a group host. Checks the history of each of its replicas. */
-export class Host extends SimulatedHost<GroupHost<Replica>, World> {
+export class Host extends SimulatedHost<StartedGroupHost<Replica>, World> {
   readonly id: string
   peers: readonly Peer[] = []
   directory: Directory = emptyDirectory()
@@ -61,14 +93,25 @@ export class Host extends SimulatedHost<GroupHost<Replica>, World> {
   replicas: Map<string, Replica> = new Map()
   /** The groups that fail to start, to apply commands and to delete their state. */
   readonly failing: Set<string> = new Set()
+  readonly stored: Map<string, Stored> = new Map()
+  replicasCreated = 0
+  onCluster: (name: string, cluster: ClusterId, createdAtMs: number) => void = () => {}
+  hasDiskError = false
+  isLoadingSlowly = false
+  /** Ends the faults that the host injects by itself. */
+  isCalm = false
   isRolledBack = false
   hasDetectedRollback = false
   /** The replicas that have started here, by group and id. */
   readonly #histories = new Map<string, Map<string, History>>()
   readonly #onExit = new Set<() => void>()
+  readonly #conditions: Conditions
+  #isRetired = false
+  #allowsRollback = false
 
-  constructor(world: World, id: string) {
+  constructor(world: World, id: string, conditions: Conditions) {
     super(world, `${id}:1`)
+    this.#conditions = conditions
     this.id = id
   }
 
@@ -83,7 +126,7 @@ export class Host extends SimulatedHost<GroupHost<Replica>, World> {
   }
 
   resume(): void {
-    if (this.isUp || this.hasDetectedRollback) return
+    if (this.isUp || this.hasDetectedRollback || this.#isRetired) return
     this.launch({
       main: async (process, ready) => {
         const host = await this.#startHost(process)
@@ -95,12 +138,54 @@ export class Host extends SimulatedHost<GroupHost<Replica>, World> {
       exited: (cause) => {
         if (this.isRolledBack && cause instanceof RaftError && cause.code === 'WRONG_STORAGE')
           this.hasDetectedRollback = true
-        else this.world.violated('no unexpected stop', `${this.id}: ${String(cause)}`)
+        else if (
+          cause === null ||
+          (cause instanceof StorageError && cause.message.includes(INJECTED))
+        )
+          this.world.clock.after(this.hasDiskError ? 500 : 0, () => this.resume())
+        else this.world.violated('no unexpected stop', `${this.id}: ${inspect(cause)}`)
       },
     })
   }
 
+  /** Closes the host, and resolves as soon as it has started again. */
+  async restart(): Promise<void> {
+    await this.call('close', (host) => host.close())
+    for (let left = 200; left > 0; left--) {
+      await this.world.clock.sleep(1)
+      if (this.running !== null) return
+    }
+  }
+
+  /** Stops the host until `startFromCopy`. */
+  retire(): void {
+    this.#isRetired = true
+    this.crash()
+  }
+
+  takeCopy(): Copy {
+    return { directory: this.copyDirectory(), stored: structuredClone(this.stored) }
+  }
+
+  /** Sets `allowRollback` until the status says that it can be removed. */
+  startFromCopy({ directory, stored }: Copy): void {
+    this.directory = directory
+    this.stored.clear()
+    for (const [name, replica] of stored) this.stored.set(name, replica)
+    this.#histories.clear()
+    this.#isRetired = false
+    this.#allowsRollback = true
+    this.resume()
+  }
+
+  /** Returns the cluster of a replica that has deleted its data. */
+  deletedCluster(name: string, id: string): ClusterId | null {
+    const history = this.#histories.get(name)?.get(id)
+    return history?.isDeleted ? (history.cluster ?? null) : null
+  }
+
   override crash(): void {
+    if (this.running?.status().rollback?.awaitedPeers.length === 0) this.#allowsRollback = false
     super.crash()
     this.replicas = new Map()
     this.directory = this.copyDirectory()
@@ -120,7 +205,7 @@ export class Host extends SimulatedHost<GroupHost<Replica>, World> {
   /** Resolves with null if the call rejects with a RaftError, or if the process is down or exits. */
   async call<Value>(
     what: string,
-    work: (host: GroupHost<Replica>) => Promise<Value>,
+    work: (host: StartedGroupHost<Replica>) => Promise<Value>,
   ): Promise<Value | null> {
     if (this.running === null) return null
     let notify = (): void => {}
@@ -137,7 +222,7 @@ export class Host extends SimulatedHost<GroupHost<Replica>, World> {
     }
   }
 
-  #startHost(process: Process): Promise<GroupHost<Replica>> {
+  #startHost(process: Process): Promise<StartedGroupHost<Replica>> {
     const { world, id } = this
     const { clock, random } = world
     const waitForDisk = async (): Promise<void> => {
@@ -145,10 +230,26 @@ export class Host extends SimulatedHost<GroupHost<Replica>, World> {
       await clock.sleep(random.exponential(world.disk.meanLatencyMs / 2))
       if (!process.isAlive()) await new Promise(() => {})
     }
-    const device = { delay: waitForDisk, sync: waitForDisk }
+    const sync = async (): Promise<void> => {
+      await waitForDisk()
+      if (this.hasDiskError) throw new Error(INJECTED)
+    }
+    const device = { delay: waitForDisk, sync }
+    const { isHarsh = false } = this.#conditions
+    const loadState = async (): Promise<void> => {
+      const isSlow = this.isLoadingSlowly || (isHarsh && !this.isCalm && random.chance(0.15))
+      if (isSlow) await clock.sleep(random.next() * 6_000)
+      await waitForDisk()
+    }
+    // Like TCP, the transport drops messages until it has connected.
+    const connectedAtMs = clock.now + (isHarsh ? random.next() * 300 : 0)
+    const transport = process.transport(id)
     return startGroupHost({
       id,
-      transport: process.transport(id),
+      transport: wrapTransport(transport, {
+        send: (message) => (clock.now < connectedAtMs ? undefined : transport.send(message)),
+      }),
+      allowRollback: this.#allowsRollback,
       disk: sharedStorageOn(
         openEngine(this.directory.table, device),
         this.directory.files.open(device),
@@ -157,11 +258,12 @@ export class Host extends SimulatedHost<GroupHost<Replica>, World> {
       environment: process.environment,
       maxInflightBytes: random.pick([300, 5_000, 1 << 20]),
       maxQueuedBytes: random.pick([2_000, 1 << 20]),
-      start: (options, name) => waitForDisk().then(() => this.#start(options, name)),
+      start: (options, name) => loadState().then(() => this.#start(options, name)),
       deleteState: (name) => waitForDisk().then(() => this.#deleteState(name)),
       onWarning: (message) => {
         if (!process.isAlive()) return
         world.record('warning', `${id}: ${message}`)
+        if (isHarsh && CONFLICT_WARNING.test(message)) return
         if (!this.isRolledBack && !EXPECTED_WARNING.test(message))
           world.violated('no unexpected warning', `${id}: ${message}`)
       },
@@ -177,13 +279,38 @@ export class Host extends SimulatedHost<GroupHost<Replica>, World> {
     this.#histories.set(name, histories.set(options.id, history))
     if (history.isDeleted) world.violated('deletion is permanent', `${label} starts again`)
     this.#failIfInjected(name)
-    const machine = this.#openMachine(name)
+    const machine = this.openMachine(name)
+    const stored = this.#storedReplica(name)
+    const { storage } = options
+    let cluster: ClusterId | null = null
+    const lineageAt = (index: number, term: number): Lineage | undefined => {
+      if (cluster === null || index < 2) return undefined
+      history.cluster = cluster
+      this.onCluster(name, cluster, stored.createdAtMs)
+      return (stored.lineage = { cluster, epoch: Math.floor(term / RECOVERY_TERM_STEP) })
+    }
     const node = await startNode({
       ...options,
+      storage: wrapStorage(storage, {
+        async load() {
+          const loaded = await storage.load()
+          cluster = loaded.owner?.cluster ?? null
+          return loaded
+        },
+        append(batch) {
+          cluster = batch.owner === undefined ? cluster : batch.owner.cluster
+          return storage.append(batch)
+        },
+      }),
+      trace: ({ type }) => type === 'membership-changed' && this.#maybeCutLinks(),
       stateMachine: wrapStateMachine(machine, {
         apply: (commands) => {
           this.#failIfInjected(name)
           history.applied = commands.at(-1)?.index ?? history.applied
+          for (const { index, term, data } of commands) {
+            stored.writes.add(256 * (data[0] ?? 0) + (data[1] ?? 0))
+            lineageAt(index, term)
+          }
           return machine.apply(commands)
         },
       }),
@@ -197,7 +324,12 @@ export class Host extends SimulatedHost<GroupHost<Replica>, World> {
     if (node.status().lastIndex < history.applied && !this.isRolledBack)
       world.violated('a replica keeps its data', `${label} has lost entry ${history.applied}`)
     world.record('group: start', label)
-    const replica = { node, machine, priority: options.leaderPriority ?? 1 }
+    const lineage = (): Lineage | undefined => {
+      const { appliedIndex, appliedTerm = 0 } = node.status()
+      return lineageAt(appliedIndex, appliedTerm)
+    }
+    lineage()
+    const replica = { node, machine, priority: options.leaderPriority ?? 1, lineage }
     replicas.set(name, replica)
     const noteStop = (cause: Error | null): void => {
       world.record('group: stop', `${label}: ${String(cause)}`)
@@ -207,7 +339,32 @@ export class Host extends SimulatedHost<GroupHost<Replica>, World> {
     return replica
   }
 
-  #openMachine(name: string): Replica['machine'] {
+  #storedReplica(name: string): Stored {
+    const known = this.stored.get(name)
+    if (known !== undefined) return known
+    const stored = {
+      createdAtMs: this.world.clock.now,
+      lineage: undefined,
+      writes: new Set<number>(),
+    }
+    this.stored.set(name, stored)
+    this.replicasCreated += 1
+    return stored
+  }
+
+  /** Lets the next leader overwrite a membership change. */
+  #maybeCutLinks(): void {
+    const { clock, network, random, timing } = this.world
+    if (!this.#conditions.hasFaults || this.isCalm || !random.chance(0.1)) return
+    this.world.record('fault: a partition during a membership change', this.id)
+    const side = [this.address, random.pick(this.peers).address]
+    for (const own of side)
+      for (const { address } of this.peers)
+        if (!side.includes(address)) network.partition(own, address)
+    clock.after(random.whole(2, 8) * timing.electionMs, () => network.heal())
+  }
+
+  openMachine(name: string): Replica['machine'] {
     const { world } = this
     if (!world.capabilities.hasSyncPoints) return new SequenceMachine(world, STATE_BYTES)
     const { databases } = this.directory
@@ -220,6 +377,7 @@ export class Host extends SimulatedHost<GroupHost<Replica>, World> {
     this.#failIfInjected(name)
     this.world.record('group: delete state', `${name} on ${this.id}`)
     this.directory.databases.delete(name)
+    this.stored.delete(name)
     for (const history of this.#histories.get(name)?.values() ?? []) history.isDeleted = true
   }
 

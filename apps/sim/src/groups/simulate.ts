@@ -2,6 +2,7 @@ import { World } from '../operator/world.ts'
 import type { Report } from '../report.ts'
 import { awaitConvergence } from './convergence.ts'
 import { Deployment } from './deployment.ts'
+import { operateConcurrently } from './emergencies.ts'
 import { Group } from './group.ts'
 import { emptyDirectory, type Host } from './host.ts'
 import { injectOutage } from './outages.ts'
@@ -14,14 +15,22 @@ const FAULT_TIMEOUTS = 3
 /** Within this time, each peer hears of a process's writes, and saves that knowledge. */
 const WITNESS_MS = 2_000
 
-/** Runs group hosts on the shared storage, while groups are created, moved, deleted and restored. */
+/**
+ * Runs group hosts on the shared storage. With odd seeds, one operator per group creates, moves, deletes and
+ * restores it. With even seeds, operators interfere with each other (emergencies.ts).
+ */
 export function simulateGroups(options: {
   readonly seed: number
   readonly traceLines: number
 }): Promise<Report> {
   const { seed, traceLines } = options
-  const world = new World(seed, traceLines, {}, TIMING)
-  return world.run(operate(world), { seed, plan: world.plan })
+  const isOrderly = seed % 2 === 1
+  const electionMs = isOrderly ? TIMING.electionMs : 500 * (1 + (seed % 3))
+  const world = new World(seed, traceLines, {}, { ...TIMING, electionMs })
+  return world.run(isOrderly ? operate(world) : operateConcurrently(world), {
+    seed,
+    plan: world.plan,
+  })
 }
 
 async function operate(world: World): Promise<void> {

@@ -13,6 +13,8 @@ export interface FaultTarget<Host> {
   pickHost?(): Host
   /** The longest fault, in election timeouts. Most faults are much shorter. Default: 10. */
   readonly maxTimeouts?: number
+  /** Set if the product resolves no names, so that DNS faults would have no effect. */
+  readonly isWithoutDns?: boolean
   /** Faults that only this product has, by name. They are mixed with the common faults. */
   readonly extra?: Readonly<Record<string, Fault<Host>>>
 }
@@ -28,7 +30,9 @@ export class Faults<Host extends SimulatedHost<unknown>> {
 
   constructor(world: HostWorld, target: FaultTarget<Host>) {
     const all = world.random.shuffle(
-      Object.entries({ ...commonFaults(world, target), ...target.extra }),
+      Object.entries({ ...commonFaults(world, target), ...target.extra }).filter(
+        ([name]) => target.isWithoutDns !== true || !name.startsWith('DNS'),
+      ),
     )
     this.#world = world
     this.#target = target

@@ -1,0 +1,203 @@
+/**
+ * Concurrent operators, faults and at most one disaster. Nobody knows the right result of each call, so the
+ * run checks what the results claim, and that the hosts then converge.
+ */
+import type { ClusterId } from '@coracle/raft-core'
+import type { World } from '../operator/world.ts'
+import { Deployment } from './deployment.ts'
+import { type Host, RECOVERY_TIMEOUTS, type Replica } from './host.ts'
+import { NameHistory } from './name-history.ts'
+import { Operators } from './operators.ts'
+
+const FAULT_TIMEOUTS = 4
+
+interface Run {
+  readonly deployment: Deployment
+  readonly operators: Operators
+  readonly histories: readonly NameHistory[]
+}
+
+export async function operateConcurrently(world: World): Promise<void> {
+  const { random } = world
+  // Without faults, every process responds in time, and no name may get a second group.
+  const hasFaults = random.chance(0.75)
+  const deployment = new Deployment(world, random.whole(3, 5), { isHarsh: true, hasFaults })
+  const operators = new Operators(deployment)
+  const histories = ['a', 'b', 'c'].map(
+    (name) => new NameHistory(world, name, { mayDuplicate: hasFaults }),
+  )
+  const run = { deployment, operators, histories }
+  for (const host of deployment.hosts)
+    host.onCluster = (name, cluster, createdAtMs) =>
+      histories.find((each) => each.name === name)?.noteReplica(cluster, createdAtMs)
+  const withFaults = (work: () => Promise<unknown>): Promise<unknown> =>
+    hasFaults ? deployment.faults.during(work, FAULT_TIMEOUTS) : work()
+
+  await world.eventually('the hosts have started', () => deployment.hosts.every((h) => h.running))
+  const disaster = hasFaults ? random.pick([null, loseProcesses, restoreDirectories]) : null
+  await withFaults(async () => {
+    await Promise.all(histories.slice(1).map((history) => operators.act(history, 'create')))
+    await operate(run, 8)
+    if (hasFaults && random.chance(0.5)) await actOnOutdatedProcess(run)
+    await disaster?.(run)
+    await operate(run, 4)
+  })
+  for (const host of deployment.hosts) host.isCalm = true
+  world.network.heal()
+  await converge(run, { mayRecover: disaster === loseProcesses })
+  for (const history of histories)
+    await checkName(run, history, { isIntact: disaster !== restoreDirectories })
+}
+
+async function operate({ deployment, operators, histories }: Run, calls: number): Promise<void> {
+  const { world } = deployment
+  const operator = async (): Promise<void> => {
+    for (let left = calls; left > 0; left--) {
+      await world.sleepTimeouts(world.random.exponential(1))
+      await operators.act(world.random.pick(histories))
+    }
+  }
+  await Promise.all([operator(), operator(), operator()])
+}
+
+/** A process misses some changes. Its operator acts while the others are restarting, or still unreachable. */
+async function actOnOutdatedProcess({ deployment, operators, histories }: Run): Promise<void> {
+  const { world } = deployment
+  const { random, network } = world
+  const [outdated, ...others] = random.shuffle(deployment.hosts) as [Host, ...Host[]]
+  const onOthers = (call: 'write' | 'move'): Promise<unknown> =>
+    Promise.all(histories.map((history) => operators[call](history, random.pick(others))))
+  for (const { address } of others) network.partition(outdated.address, address)
+  await world.sleepTimeouts(4)
+  if (random.chance(0.3)) await onOthers('move')
+  await onOthers('write')
+  for (const host of others) host.isLoadingSlowly = true
+  await Promise.all(others.map((host) => host.restart()))
+  if (random.chance(0.7)) network.heal()
+  const call = random.pick(['recover', 'recover', 'backup'] as const)
+  await Promise.all(histories.map((history) => operators[call](history, outdated)))
+  for (const host of others) host.isLoadingSlowly = false
+  network.heal()
+}
+
+function writesOn(hosts: readonly Host[]): readonly number[] {
+  return hosts.flatMap(({ stored }) => [...stored.values()].flatMap(({ writes }) => [...writes]))
+}
+
+/** Loses processes permanently. The operators try to recover before and after they update `peers`. */
+async function loseProcesses({ deployment, operators, histories }: Run): Promise<void> {
+  const { world, hosts } = deployment
+  const lost = world.random.shuffle(hosts).slice(0, world.random.whole(1, hosts.length - 2))
+  const survivors = hosts.filter((host) => !lost.includes(host))
+  world.record('fault: processes are lost', lost.map(({ id }) => id).join())
+  for (const host of lost) host.retire()
+  const kept = new Set(writesOn(survivors))
+  for (const history of histories) history.keepOnly(kept, { isRollback: false })
+  const recover = (): Promise<unknown> =>
+    Promise.all(histories.map((history) => operators.act(history, 'recover')))
+  await recover()
+  await deployment.setHosts(survivors)
+  await world.sleepTimeouts(world.random.exponential(3))
+  await recover()
+}
+
+/** Copies the directories at different times, and later starts all copies, in any order. */
+async function restoreDirectories(run: Run): Promise<void> {
+  const { world, hosts } = run.deployment
+  const copies = new Map<Host, ReturnType<Host['takeCopy']>>()
+  const kept = new Set<number>()
+  const copyAll = async (): Promise<void> => {
+    for (const host of world.random.shuffle(hosts)) {
+      await world.sleepTimeouts(world.random.exponential(2))
+      copies.set(host, host.takeCopy())
+      for (const write of writesOn([host])) kept.add(write)
+    }
+  }
+  await Promise.all([copyAll(), operate(run, 4)])
+  world.record('fault: all directories are restored', '')
+  for (const host of hosts) host.retire()
+  for (const history of run.histories) history.keepOnly(kept, { isRollback: true })
+  const startAll = async (): Promise<void> => {
+    for (const [host, copy] of world.random.shuffle([...copies])) {
+      await world.sleepTimeouts(world.random.exponential(3))
+      host.startFromCopy(copy)
+    }
+  }
+  await Promise.all([startAll(), operate(run, 2)])
+}
+
+/** Only a lost process can make an operator necessary. */
+async function converge(run: Run, { mayRecover }: { readonly mayRecover: boolean }): Promise<void> {
+  const { deployment, operators, histories } = run
+  const { world, hosts } = deployment
+  let latest: string | null = null
+  let checks = 0
+  const isReached = async (): Promise<boolean> => {
+    const problems = histories.flatMap(({ name }) =>
+      hosts.flatMap((host) => findProblem(hosts, host, name) ?? []),
+    )
+    if (problems[0] !== latest) world.record('check: convergence', problems[0] ?? 'reached')
+    latest = problems[0] ?? null
+    if (latest !== null && mayRecover && ++checks % 100 === 0)
+      for (const history of histories)
+        for (const host of hosts)
+          if (host.running?.status().leaderless.includes(history.name)) {
+            const isEmpty = hosts.every(
+              ({ replicas }) => !replicas.get(history.name)?.node.status().lastIndex,
+            )
+            await operators[isEmpty ? 'delete' : 'recover'](history, host)
+          }
+    return latest === null
+  }
+  await world.eventually('every stored replica serves', isReached, 2 * RECOVERY_TIMEOUTS)
+}
+
+function findProblem(hosts: readonly Host[], host: Host, name: string): string | null {
+  const { id, running, stored, replicas } = host
+  if (running === null) return `${id} is down`
+  if (running.status().rollback?.groups.includes(name)) return `${id} still rebuilds ${name}`
+  if (!stored.has(name) && !running.list().includes(name)) return null
+  const replica = replicas.get(name)
+  if (replica === undefined) return `${name} does not run on ${id}`
+  const cluster = replica.lineage()?.cluster
+  const all = hosts.flatMap((each) => each.replicas.get(name) ?? [])
+  // A duplicate that never had a leader waits for members of the other group, or for an operator.
+  if (cluster === undefined && all.some((each) => each.lineage() !== undefined)) return null
+  const own = replica.node.status()
+  const leader = all
+    .map(({ node }) => node.status())
+    .find((status) => status.role === 'leader' && status.id === own.leader)
+  if (leader === undefined) return `${name} has no leader on ${id}`
+  if (!leader.membership.peers.some((peer) => peer.id === own.id)) return `${own.id} is an orphan`
+  return own.appliedIndex === leader.lastIndex ? null : `${name} is behind on ${id}`
+}
+
+async function checkName(
+  { deployment: { world, hosts }, operators }: Run,
+  history: NameHistory,
+  { isIntact }: { readonly isIntact: boolean },
+): Promise<void> {
+  const { name } = history
+  const states = new Map<ClusterId, readonly number[]>()
+  for (const { id, replicas } of hosts) {
+    const replica = replicas.get(name)
+    const cluster = replica?.lineage()?.cluster
+    const writes = cluster === undefined ? null : await replica?.machine.read(replica.node)
+    if (replica === undefined || cluster === undefined || !writes) continue
+    if (String(states.get(cluster) ?? writes) !== String(writes))
+      world.violated('replicas agree', `${name} differs on ${id}`)
+    states.set(cluster, writes)
+    const forbidden = writes.find((write) => operators.forbiddenWrites.has(write))
+    if (forbidden !== undefined)
+      world.violated('a rejected call has no effect', `${name} has write ${forbidden}`)
+    if (isIntact && !history.mayBeDeleted(cluster)) checkMembers(hosts, name, replica)
+  }
+  history.checkWrites(states)
+}
+
+function checkMembers(hosts: readonly Host[], name: string, { node, lineage }: Replica): void {
+  for (const { id } of node.status().membership.peers)
+    for (const host of hosts)
+      if (host.deletedCluster(name, id) === lineage()?.cluster)
+        host.world.violated('a member keeps its data', `${id} has deleted its replica of ${name}`)
+}
