@@ -124,15 +124,15 @@ export class Group {
     await this.#deleteReplicas(hosts)
     invariants.confirmLoss(kept)
     const [first, ...others] = this.#world.random.shuffle(hosts).slice(0, 3) as [Host, ...Host[]]
-    let hasStarted = false
     async function* read(): AsyncGenerator<Uint8Array> {
-      hasStarted = true
       yield* chunks
     }
-    // An attempt may have succeeded just before a crash.
-    await this.#retry('restore', first.id, [first], async (host) =>
-      hasStarted && host.list().includes(name) ? true : await host.restore(name, read()),
-    )
+    await this.#retry('restore', first.id, [first], async (host) => {
+      // An attempt may have succeeded just before a crash. A replica that missed the deletion has other voters.
+      const status = host.list().includes(name) ? (await host.get(name))?.node.status() : undefined
+      const isRestored = status !== undefined && status.membership.voters.join() === status.id
+      return isRestored || (await host.restore(name, read()))
+    })
     this.members = [first]
     this.#exists = true
     for (const host of others) await this.move(null, host)
