@@ -56,11 +56,13 @@ export interface Move {
   readonly members?: readonly NodeId[]
 }
 
+/** The options of a call that changes an existing group. */
 export interface GroupSelection extends Waiting {
   /** The `identity` from `describe`. The call then affects no other group of this name. */
   readonly identity?: string
 }
 
+/** The result of `describe`. */
 export interface GroupDescription {
   /** An opaque string that distinguishes the groups of a name. A restore or recovery changes it. */
   readonly identity: string
@@ -153,7 +155,8 @@ export interface GroupHost<Group extends HostedGroup> extends AsyncDisposable, C
    * no timeout, and continues if the signal aborts. A move with `members` cancels any earlier move,
    * so pass the original members to undo one.
    *
-   * Rejects with `MEMBERSHIP_CHANGE_REFUSED` if the move is invalid or was cancelled. After `OUTCOME_UNKNOWN`, retry it.
+   * Rejects with `MEMBERSHIP_CHANGE_REFUSED` if the move is invalid or was cancelled. After
+   * `OUTCOME_UNKNOWN`, retry it.
    */
   move(name: string, move: Move, options?: GroupSelection): Promise<void>
 
@@ -163,8 +166,8 @@ export interface GroupHost<Group extends HostedGroup> extends AsyncDisposable, C
    * group. After `OUTCOME_UNKNOWN`, the deletion completes when this process reaches the others.
    *
    * Rejects with `UNAVAILABLE` if a majority of the voters do not respond, or if it finds no replica and
-   * any process does not respond. Pass `identity` to make a retry safe. Without it, the call deletes the
-   * group on this process, or else the only one, and rejects with `MEMBERSHIP_CHANGE_REFUSED` if in doubt.
+   * an unresponsive process may have one. Pass `identity` to make a retry safe. Without it, the call deletes
+   * the group on this process, or else the only one, and rejects with `MEMBERSHIP_CHANGE_REFUSED` if in doubt.
    */
   delete(name: string, options?: GroupSelection): Promise<void>
 
@@ -188,7 +191,8 @@ export interface GroupHost<Group extends HostedGroup> extends AsyncDisposable, C
   /**
    * Makes this process the only member of a group that has permanently lost a majority. **Writes that only
    * the lost members had are lost.** Rejects with `RECOVERY_REFUSED`, and changes nothing, unless all
-   * processes in `peers` respond, the group has no majority, and no process has a more recent log. A state machine with files needs `openState`.
+   * processes in `peers` respond, the group has no majority, and no process has a more recent log. A state
+   * machine with files needs `openState`.
    */
   recover(name: string, options?: RecoverGroupOptions): Promise<Group>
 

@@ -5,6 +5,7 @@ import { inGroup } from '../warnings.ts'
 import type { HostedGroup } from './contract.ts'
 import { afterEffect } from './effects.ts'
 import { hasIdentity, identityOf, isSameGroup, isSuperseded } from './identity.ts'
+import { mayExistElsewhere } from './name-reuse.ts'
 import type { Operation } from './operation.ts'
 import {
   checkAllReplied,
@@ -71,7 +72,12 @@ async function deleteLocally<Group extends HostedGroup>(
     // A replica of release 0.7 whose log is unreadable or empty belongs to no known group.
     const isUnknown = replica.isLive && replica.view === undefined && identity === undefined
     if (isUnknown) poll.set(context.id, { ...asRemoved(replica.record), replica: null })
-    const target = findTarget(poll, context.id, identity)
+    // A retry needs no reply from a process without which the deletion has taken place.
+    const isRetry =
+      !mayExistElsewhere(poll) &&
+      silentIn(poll).every((process) => replicas.isSilentSinceDeletion(name, process))
+    const retried = isRetry ? replica.record.deleted.at(-1) : undefined
+    const target = findTarget(poll, context.id, identity, retried)
     if (target === undefined) {
       if (isUnknown) await replica.discard(asRemoved(replica.record))
       return undefined
@@ -90,7 +96,12 @@ async function deleteLocally<Group extends HostedGroup>(
   })
 }
 
-function findTarget(poll: Poll, self: NodeId, identity: string | undefined): View | undefined {
+function findTarget(
+  poll: Poll,
+  self: NodeId,
+  identity: string | undefined,
+  retried: View | undefined,
+): View | undefined {
   const live = findGroup(poll, self, identity)
   if (live !== undefined) {
     if (identity === undefined) checkNoDuplicate(poll, self, live)
@@ -100,6 +111,8 @@ function findTarget(poll: Poll, self: NodeId, identity: string | undefined): Vie
     const known = [...poll.values()].flatMap(allViews).find((view) => hasIdentity(view, identity))
     if (known !== undefined && silentIn(poll).length > 0) return known
   }
+  const isUsed = [...poll.values()].some((report) => report && report.state !== 'gone')
+  if (identity === undefined && retried && !isUsed && silentIn(poll).length > 0) return retried
   checkAllReplied(poll, 'UNAVAILABLE')
   const [busy] = [...poll].find(([, report]) => report?.state !== 'gone' && !liveView(report)) ?? []
   if (busy === undefined || identity !== undefined) return undefined
@@ -113,7 +126,7 @@ function findTarget(poll: Poll, self: NodeId, identity: string | undefined): Vie
 function checkNoDuplicate(poll: Poll, self: NodeId, group: View): void {
   const own = poll.get(self)
   const deleted = own?.state === 'live' || own?.left ? undefined : own?.deleted.at(-1)
-  if (deleted === undefined) return
+  if (deleted === undefined || isSameGroup(group, deleted)) return
   const reports = [...poll.values()].flatMap((report) => (report && liveView(report) ? report : []))
   if (reports.some((report) => followsDeletion(report, deleted))) return
   throw new RaftError(

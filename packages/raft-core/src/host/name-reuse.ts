@@ -96,8 +96,7 @@ export function findCreationRepair(
 
 /** Whether no process that could know has seen the group commit an entry. */
 function hasNeverCommitted(group: View, poll: Poll): boolean {
-  // A group that was recovered before its first commit never gets a cluster id.
-  if (group.cluster !== null || group.ancestors || silentIn(poll).length > 0) return false
+  if (group.cluster !== null || silentIn(poll).length > 0) return false
   return ![...poll.values()].some((report) => {
     const isStopped = report?.state === 'live' && report.replica === null
     const known = allViews(report).filter((view) => isSameGroup(group, view))

@@ -6,6 +6,7 @@
 import { RaftError } from '../errors.ts'
 import { processOf } from '../groups/replica-id.ts'
 import { recoverCluster } from '../node/recover-cluster.ts'
+import { drawClusterId } from '../protocol/cluster-id.ts'
 import type { Storage } from '../contracts/storage.ts'
 import { bootstrapMembership, type Peer } from '../types.ts'
 import { inGroup } from '../warnings.ts'
@@ -86,6 +87,7 @@ async function recoverCopy<Group extends HostedGroup>(operation: Operation<Group
           members: [self],
           commitUncertain: true,
           acceptsNonMember: true,
+          newClusterId: drawClusterId(() => context.shared.environment.random()),
         }),
       { members },
     )

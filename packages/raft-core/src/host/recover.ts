@@ -2,6 +2,7 @@
 import { RaftError } from '../errors.ts'
 import { formatReplicaId, processOf } from '../groups/replica-id.ts'
 import { recoverCluster } from '../node/recover-cluster.ts'
+import { drawClusterId } from '../protocol/cluster-id.ts'
 import type { NodeId } from '../types.ts'
 import type { HostedGroup, RecoverGroupOptions } from './contract.ts'
 import { isSameGroup } from './identity.ts'
@@ -53,6 +54,7 @@ export async function recoverGroup<Group extends HostedGroup>(
         members: [{ ...context.self(), id }],
         commitUncertain: true,
         acceptsNonMember: true,
+        newClusterId: drawClusterId(() => context.shared.environment.random()),
         firstCommands: options.firstCommands,
         ...(opened && { stateMachine: opened.stateMachine }),
       })

@@ -9,7 +9,7 @@ import type { HostContext } from './context.ts'
 import type { HostedGroup } from './contract.ts'
 import { isSameGroup, isSuperseded } from './identity.ts'
 import { findUnconfirmed, latestView, type Poll } from './poll.ts'
-import { type GroupRecord, hasPendingWork, NO_RECORD, recordOf } from './records.ts'
+import { type GroupRecord, hasPendingWork, isDeletedIn, NO_RECORD, recordOf } from './records.ts'
 import { Replica } from './replica.ts'
 import {
   findInvitation,
@@ -32,6 +32,8 @@ export class Replicas<Group extends HostedGroup> {
   readonly #replicas = new Map<string, Replica<Group>>()
   /** The records of the names without a replica, which need no work and much less memory. */
   readonly #ended = new Map<string, GroupRecord>()
+  /** When this start of the host has learned of the latest deletion of each name. */
+  readonly #deletedAtMs = new Map<string, number>()
   /** The names for which the host has warned that it cannot join. */
   readonly #warned = new Set<string>()
   /** The calls in progress that would start a group, by name. */
@@ -66,7 +68,13 @@ export class Replicas<Group extends HostedGroup> {
       this.#replicas.get(name) ?? new Replica(this.#context, name, this.#recordOf(name), false)
     this.#replicas.set(name, replica)
     try {
-      return await replica.change(() => work(replica))
+      return await replica.change(async () => {
+        const { record } = replica
+        const result = await work(replica)
+        if (replica.record.deleted.some((tombstone) => !isDeletedIn(record, tombstone)))
+          this.#deletedAtMs.set(name, this.#context.shared.environment.now())
+        return result
+      })
     } finally {
       this.forgetIfEnded(replica)
     }
@@ -87,6 +95,13 @@ export class Replicas<Group extends HostedGroup> {
   reportOn(name: string): Report {
     const report = this.#replicas.get(name)?.report ?? { ...this.#recordOf(name), replica: null }
     return { ...report, claims: this.#claims.get(name) }
+  }
+
+  /** Whether `process` has been silent since before this process learned of the name's latest deletion. */
+  isSilentSinceDeletion(name: string, process: NodeId): boolean {
+    const { environment, links } = this.#context.shared
+    const sinceMs = environment.now() - (this.#deletedAtMs.get(name) ?? -Infinity)
+    return links.get(process)?.monitor.isSilent(sinceMs) ?? false
   }
 
   isWithoutHost(process: NodeId): boolean {

@@ -5,10 +5,12 @@ import type { StateMachine } from '../contracts/state-machine.ts'
 import type { AppendBatch, Storage, Stored } from '../contracts/storage.ts'
 import { RaftError } from '../errors.ts'
 import { resolveOptions } from '../options.ts'
+import { CLUSTER_ID_INDEX } from '../protocol/cluster-id.ts'
 import { removedFrom } from '../protocol/next-membership.ts'
 import { Raft } from '../protocol/raft.ts'
 import {
   bootstrapMembership,
+  type ClusterId,
   type LogIndex,
   type Membership,
   type NodeId,
@@ -66,6 +68,12 @@ export interface RecoveryOptions {
    * @internal
    */
   readonly acceptsNonMember?: boolean
+  /**
+   * The cluster id for a survivor whose log ends before the entry that would have it.
+   *
+   * @internal
+   */
+  readonly newClusterId?: ClusterId
 }
 
 /** The result of `recoverCluster`. */
@@ -133,7 +141,10 @@ export async function recoverCluster(
   const position = { term: survivor.term + RECOVERY_TERM_STEP, index: survivor.lastIndex + 1 }
   // The survivor votes for itself, so that no other node can win this term.
   const hardState = { term: position.term, votedFor: id, commitIndex: position.index }
+  const cluster = position.index === CLUSTER_ID_INDEX ? options.newClusterId : undefined
+  const newOwner = cluster === undefined ? {} : { owner: { node: id, cluster } }
   const batch: AppendBatch = {
+    ...newOwner,
     // The node may have crashed after storing a snapshot but before truncating its log. If so,
     // truncate the log now.
     reset: append?.reset ?? null,
@@ -151,7 +162,7 @@ export async function recoverCluster(
       stateMachine: durable,
       appliedIndex,
     }
-    await commitFirstCommands(firstCommands, data, { ...stored, hardState })
+    await commitFirstCommands(firstCommands, data, { ...stored, ...newOwner, hardState })
   }
   return { membership, previous, position, knownCommitted: survivor.commitIndex }
 }

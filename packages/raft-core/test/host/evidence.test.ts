@@ -86,6 +86,20 @@ describe('silence', () => {
     await expect(hosts.at('a').delete('room')).rejects.toThrow('d and e did not respond')
   })
 
+  test('stops a repeated deletion only if it began after the first one', async () => {
+    const hosts = await withRoom()
+    await hosts.stop('c')
+    const deletions = Array.from('aab', (id) => hosts.at(id).delete('room'))
+    expect(await outcomes(deletions)).toEqual(['done', 'done', 'done'])
+    await pass(60_000)
+    await hosts.at('b').delete('room')
+    await hosts.start('c')
+    await until(() => hosts.storing('room') === '')
+    await hosts.at('c').create('room', ['c'])
+    await hosts.stop('c')
+    await expect(hosts.at('a').delete('room')).rejects.toMatchObject({ code: 'UNAVAILABLE' })
+  })
+
   test('does not delete a replica of release 0.7 that is still starting', async () => {
     const hosts = await withRoom()
     await hosts.stop('abc')
@@ -167,6 +181,16 @@ describe('recover', () => {
     await outcomes([recover('b')])
     await until(() => hosts.at('a').list().length + hosts.at('b').list().length === 1)
     expect(await hosts.read(hosts.storing('room')[0]!, 'room')).toEqual(['first'])
+  })
+
+  test('gives a cluster id to a group that has never had a leader', async () => {
+    const hosts = new Hosts(ABC)
+    await (await hosts.start('a')).create('room', ABC)
+    hosts.keepPeers('a')
+    const { node } = await hosts.at('a').recover('room')
+    await hosts.write('a', 'room', 'first')
+    expect(hosts.directory('a').groups.get('room')!.record).toMatch(/"cluster":\d+/)
+    expect(node.status().role).toBe('leader')
   })
 
   test('does not escape a concurrent deletion', async () => {

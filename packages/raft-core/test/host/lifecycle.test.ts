@@ -504,14 +504,11 @@ describe('delete', () => {
     expect(seen).toEqual([undefined])
   })
 
-  test('can be retried with its identity while a member is down', async () => {
+  test('can be retried while a member is down', async () => {
     const hosts = await withRoom('abc')
-    const { identity } = (await hosts.at('a').describe('room'))!
     await hosts.stop('c')
     await hosts.at('a').delete('room')
-    await expect(hosts.at('b').delete('room', { identity })).resolves.toBeUndefined()
-    // Without it, c might have a later group.
-    await expect(hosts.at('a').delete('room')).rejects.toMatchObject({ code: 'UNAVAILABLE' })
+    await expect(hosts.at('a').delete('room')).resolves.toBeUndefined()
   })
 
   test('retries deleteState, also after a restart', async () => {
