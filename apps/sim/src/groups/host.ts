@@ -334,6 +334,8 @@ export class Host extends SimulatedHost<StartedGroupHost<Replica>, World> {
     const noteStop = (cause: Error | null): void => {
       world.record('group: stop', `${label}: ${String(cause)}`)
       replicas.delete(name)
+      // The host is about to delete this data, so it cannot save a write after a disaster.
+      if (cause instanceof RaftError && cause.code === 'REMOVED') stored.writes.clear()
     }
     world.spawn(node.stopped.then(noteStop))
     return replica
