@@ -84,12 +84,24 @@ function writesOn(hosts: readonly Host[]): readonly number[] {
   return hosts.flatMap(({ stored }) => [...stored.values()].flatMap(({ writes }) => [...writes]))
 }
 
+/** A replica whose removal is committed may be deleted at any time, so it preserves no write. */
+function forgetRemovedReplicas(hosts: readonly Host[]): void {
+  for (const [name, { node }] of hosts.flatMap(({ replicas }) => [...replicas])) {
+    const { membership, membershipIndex, commitIndex } = node.status()
+    if (membershipIndex > commitIndex) continue
+    for (const { replicas, stored } of hosts)
+      if (membership.removed.some(({ id }) => id === replicas.get(name)?.node.status().id))
+        stored.get(name)?.writes.clear()
+  }
+}
+
 /** Loses processes permanently. The operators try to recover before and after they update `peers`. */
 async function loseProcesses({ deployment, operators, histories }: Run): Promise<void> {
   const { world, hosts } = deployment
   const lost = world.random.shuffle(hosts).slice(0, world.random.whole(1, hosts.length - 2))
   const survivors = hosts.filter((host) => !lost.includes(host))
   world.record('fault: processes are lost', lost.map(({ id }) => id).join())
+  forgetRemovedReplicas(hosts)
   for (const host of lost) host.retire()
   const kept = new Set(writesOn(survivors))
   for (const history of histories) history.keepOnly(kept, { isRollback: false })
