@@ -3,7 +3,8 @@ import { checkObject, checkOptional, warnUnknownOptions } from '@coracle/raft-co
 import { ClassicLevel } from 'classic-level'
 import type { Keyspace } from './database.ts'
 import { type DirectoryOptions, openDirectory } from './directory.ts'
-import { checkBinding } from './rocksdb-binding.ts'
+import type { Engine } from './engine.ts'
+import { checkBinding, type RocksDbBinding } from './rocksdb-binding.ts'
 import { RocksDbEngine } from './rocksdb-engine.ts'
 
 /**
@@ -64,14 +65,21 @@ export function directoryOpener(
     createIfMissing: options.createIfMissing ?? true,
     snapshotFiles: options.snapshotFiles ?? true,
     engineName: rocksdb ? 'RocksDB' : 'LevelDB',
-    createEngine: (path) =>
-      rocksdb
-        ? new RocksDbEngine(rocksdb, path, WRITE_BUFFER_BYTES)
-        : new ClassicLevel<Uint8Array, Uint8Array>(path, {
-            keyEncoding: 'view',
-            valueEncoding: 'view',
-            writeBufferSize: WRITE_BUFFER_BYTES,
-          }),
+    createEngine: (path) => createEngine(path, rocksdb, WRITE_BUFFER_BYTES),
   }
   return () => openDirectory(location, resolved)
+}
+
+/** Creates a database that is not open yet: RocksDB if a binding is given, and LevelDB otherwise. */
+export function createEngine(
+  path: string,
+  rocksdb: RocksDbBinding | null | undefined,
+  writeBufferBytes: number,
+): Engine {
+  if (rocksdb) return new RocksDbEngine(rocksdb, path, writeBufferBytes)
+  return new ClassicLevel<Uint8Array, Uint8Array>(path, {
+    keyEncoding: 'view',
+    valueEncoding: 'view',
+    writeBufferSize: writeBufferBytes,
+  })
 }

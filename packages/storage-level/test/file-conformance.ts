@@ -3,14 +3,13 @@ import { readdir, readFile, writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import { storageConformance } from '@coracle/raft-core/conformance'
 import { type SmallVolume, smallVolume } from '@coracle/tooling-test-support'
-import { ClassicLevel } from 'classic-level'
 import { test } from 'vitest'
 import { openDirectory } from '../src/directory.ts'
 import type { Engine } from '../src/engine.ts'
 import { fileSystemAt } from '../src/file-system.ts'
 import { LevelStorage } from '../src/level-storage.ts'
+import { createEngine } from '../src/options.ts'
 import type { RocksDbBinding } from '../src/rocksdb-binding.ts'
-import { RocksDbEngine } from '../src/rocksdb-engine.ts'
 import { sharedStorage } from '../src/shared/shared-storage.ts'
 import { crash, createDisk, type Disk, onlyGroupOf, removeDisk } from './conformance.ts'
 
@@ -64,14 +63,6 @@ export function testFileConformance({
   isShared: boolean
   rocksdb?: RocksDbBinding | null
 }): void {
-  const createEngine = (path: string): Engine =>
-    rocksdb
-      ? new RocksDbEngine(rocksdb, path, WRITE_BUFFER_BYTES)
-      : new ClassicLevel<Uint8Array, Uint8Array>(path, {
-          keyEncoding: 'view',
-          valueEncoding: 'view',
-          writeBufferSize: WRITE_BUFFER_BYTES,
-        })
   storageConformance<Disk & { capacityBytes?: number }>({
     test,
     createDisk,
@@ -86,7 +77,7 @@ export function testFileConformance({
           fsync: false,
           createIfMissing: true,
           engineName: rocksdb ? 'RocksDB' : 'LevelDB',
-          createEngine: (path) => onVolume(createEngine(path), volume),
+          createEngine: (path) => onVolume(createEngine(path, rocksdb, WRITE_BUFFER_BYTES), volume),
           fileSystem: { ...fileSystemAt(location), maxInlineBytes: 16, space },
         })
       disk.open = isShared ? onlyGroupOf(sharedStorage(open)) : new LevelStorage(open)

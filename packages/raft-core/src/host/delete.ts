@@ -72,7 +72,7 @@ async function deleteLocally<Group extends HostedGroup>(
     // A replica of release 0.7 whose log is unreadable or empty belongs to no known group.
     const isUnknown = replica.isLive && replica.view === undefined && identity === undefined
     if (isUnknown) poll.set(context.id, { ...asRemoved(replica.record), replica: null })
-    // A retry needs no reply from a process without which the deletion has taken place.
+    // A retry does not wait for a process that has been unresponsive since before the deletion.
     const isRetry =
       !mayExistElsewhere(poll) &&
       silentIn(poll).every((process) => replicas.isSilentSinceDeletion(name, process))

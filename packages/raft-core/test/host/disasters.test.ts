@@ -8,12 +8,8 @@ import { Directory, Hosts, startRoom } from './hosts.ts'
 
 const ABC = ['a', 'b', 'c']
 
-async function withRoom(ids = 'abc', members = ABC): Promise<Hosts> {
-  const hosts = await Hosts.start(ids)
-  await hosts.at('a').create('room', members)
-  await hosts.write('a', 'room', 'first')
-  await pass(200)
-  return hosts
+function withRoom(ids = 'abc', members = ABC): Promise<Hosts> {
+  return Hosts.startWithRoom(ids, members, 200)
 }
 
 describe('a process stops, and does not start again, if its directory', () => {

@@ -13,12 +13,9 @@ const SLOW: { start: typeof startRoom } = {
   start: (options, name) => pass(5_000).then(() => startRoom(options, name)),
 }
 
-async function withRoom(ids = 'abc', members = ABC): Promise<Hosts> {
-  const hosts = await Hosts.start(ids)
-  await hosts.at('a').create('room', members)
-  await hosts.write('a', 'room', 'first')
-  await pass(1_500)
-  return hosts
+/** Waits until each host has saved its view of the group. */
+function withRoom(ids = 'abc', members = ABC): Promise<Hosts> {
+  return Hosts.startWithRoom(ids, members, 1_500)
 }
 
 async function identityOf(hosts: Hosts, id = 'a'): Promise<string> {

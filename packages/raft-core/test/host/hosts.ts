@@ -7,7 +7,7 @@ import {
   startGroupHost,
 } from '../../src/host/index.ts'
 import { type StartedNode, startNode } from '../../src/index.ts'
-import { Network, virtualTime } from '../groups/network.ts'
+import { Network, pass, virtualTime } from '../groups/network.ts'
 import { Disk } from '../support/disk.ts'
 import { text } from '../support/messages.ts'
 import { ListMachine, TestStorage } from '../support/world.ts'
@@ -92,6 +92,19 @@ export class Hosts {
   static async start(ids: string, options: Options = {}): Promise<Hosts> {
     const hosts = new Hosts(ids.split(''))
     for (const id of ids) await hosts.start(id, options)
+    return hosts
+  }
+
+  /** Also creates the group `room` with one write, and then waits for `waitMs`. */
+  static async startWithRoom(
+    ids: string,
+    members: readonly string[],
+    waitMs: number,
+  ): Promise<Hosts> {
+    const hosts = await Hosts.start(ids)
+    await hosts.at('a').create('room', members)
+    await hosts.write('a', 'room', 'first')
+    await pass(waitMs)
     return hosts
   }
 
