@@ -39,8 +39,20 @@ export interface GroupMember {
     termAt(index: LogIndex): Term
   }
   readonly options: { readonly electionTicks: number; readonly tickMs: number }
-  /** Whether the node has a leader and nothing pending, so that its timers only send or await heartbeats. */
-  isIdle(): boolean
+  /** Whether no request is waiting, and the node is idle, is blocked, or has no leader. */
+  isQuiet(): boolean
+  /** Whether the node is a follower that waits for its disk or its state machine. */
+  isBlocked(): boolean
+  /** On a leader, whether a follower has all entries, or reports that it is blocked. */
+  mayPause(follower: NodeId): boolean
+  /** On a leader, whether any follower is unresponsive, blocked or catching up. */
+  lacksFollower(): boolean
+  /** The time after which a paused node has work to do even if nothing happens, or Infinity. */
+  ticksUntilWork(): number
+  /** Tells a paused leader which followers would reply to heartbeats. */
+  setResponsive(isResponsive: (follower: NodeId) => boolean): void
+  /** Campaigns without waiting for the election timeout, unless the node has a leader. */
+  seekLeader(): void
   stopTimers(): void
   startTimers(): void
   readSnapshot(): Promise<StoredSnapshot | null>
@@ -49,6 +61,10 @@ export interface GroupMember {
 }
 
 export interface ActivityListener {
+  /** Called at the start of each run loop iteration while a request is waiting. */
+  noteRequest(): void
+  /** Called when the node begins to close, and when it has stopped. */
+  noteStop(): void
   /** Called at the end of each run loop iteration. `hasWorked` is true if it ran any job. */
   afterIteration(hasTicked: boolean, hasWorked: boolean): void
 }

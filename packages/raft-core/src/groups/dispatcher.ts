@@ -7,7 +7,7 @@ import type { InstallSnapshot, Message } from '../messages.ts'
 import type { NodeId } from '../types.ts'
 import type { Warn } from '../warnings.ts'
 import type { GroupTransport, SharedState } from './group-transport.ts'
-import { checkPaused, type Link, sendHeartbeat, sendHello } from './links.ts'
+import { checkPaused, type Link, type Route, sendHeartbeat, sendHello } from './links.ts'
 import {
   decodeRecords,
   encodeRecord,
@@ -37,14 +37,25 @@ export interface Contact extends StoppedGroup {
   readonly hadEntries: boolean
 }
 
+/** When a peer needs a replica: for a request, for work that it has begun, or for work that can wait. */
+export type Need = 'now' | 'soon' | 'later'
+
 /** The application or the group host. */
 export interface Listener {
   onContact(contact: Contact): void
+  /** Called for a replica that is not running. Returns true if it is stored, and will start by itself. */
+  onNeeded?(name: string, generation: number, need: Need): boolean
   /** Returns false to drop an envelope with this stamp. */
   checkStamp?(from: NodeId, stamp: Uint8Array): boolean
   onHostRecord?(from: NodeId, group: string, body: Uint8Array): void
 }
 
+const NEEDS = new Map<number, Need>([
+  [Kind.wanted, 'now'],
+  [Kind.message, 'soon'],
+  [Kind.hello, 'soon'],
+  [Kind.inquire, 'later'],
+])
 const REPORT_INTERVAL_MS = 1_000
 /** Limits the stopped groups that are reported per interval, and the peers that are warned about. */
 const MAX_REMEMBERED = 10_000
@@ -143,33 +154,37 @@ export class Dispatcher implements TransportHandlers {
   }
 
   #deliver(record: GroupRecord, process: NodeId, link: Link | undefined): void {
-    const { kind, group, body, generations } = record
-    const reply = (answer: Kind): void =>
-      link?.outbox.sendControl(
-        encodeRecord(answer, group, undefined, { from: generations.to, to: generations.from }),
-      )
+    const { kind, body } = record
     const ends = this.#endsOf(record, process)
     const { from } = ends
     const receiver = this.#receiverOf(record)
-    const handlers = receiver?.handlers ?? null
-    if (handlers === null && (kind === Kind.message || kind === Kind.hello)) reply(Kind.absent)
+    const handlers = receiver?.handlers
+    if (!receiver || !handlers) return this.#answerForStopped(record, process, link)
+    const route = receiver.routeTo(from)
+    if (route !== undefined) notePresence(route, kind)
     if (kind === Kind.message) {
       const message = decodeOwned(body, ends)
       if (message === null || message.type === 'install-snapshot') return
-      if (handlers === null || !receiver?.admits(message))
-        return this.#reportStopped(record, process, message)
+      if (!receiver.admits(message)) return this.#reportStopped(record, process, message)
       receiver.pausing?.noteMessage(message)
       handlers.onMessage(message)
     } else if (kind === Kind.absent) {
-      handlers?.onUnreachable(from)
-      handlers?.onDown?.(from)
+      handlers.onUnreachable(from)
+      handlers.onDown?.(from)
     } else if (kind === Kind.hello || kind === Kind.present) {
-      if (kind === Kind.hello && handlers !== null) reply(Kind.present)
-      handlers?.onUp?.(from)
-    } else if (kind === Kind.pause || kind === Kind.paused || kind === Kind.wake) {
-      const route = receiver?.routeTo(from)
-      if (route !== undefined) receiver?.pausing?.handleRecord(route, kind, body)
-    }
+      if (kind === Kind.hello) reply(link, record, Kind.present)
+      handlers.onUp?.(from)
+    } else if (route !== undefined) receiver.pausing?.handleRecord(route, kind, body)
+  }
+
+  #answerForStopped(record: GroupRecord, process: NodeId, link: Link | undefined): void {
+    const { kind, group, body, generations } = record
+    const need = NEEDS.get(kind)
+    if (need === undefined) return
+    if (need === 'soon') reply(link, record, Kind.absent)
+    if (this.#listener.onNeeded?.(group, generations.to, need)) reply(link, record, Kind.deferred)
+    const message = kind === Kind.message && decodeMessage(body, this.#endsOf(record, process))
+    if (message) this.#reportStopped(record, process, message)
   }
 
   /** A record for an earlier or later generation never reaches the running replica. */
@@ -202,6 +217,24 @@ export class Dispatcher implements TransportHandlers {
     if (this.#warned.has(peer) || this.#warned.size >= MAX_REMEMBERED) return
     this.#warned.add(peer)
     this.#warn(`messages from ${JSON.stringify(peer)} are dropped: ${reason}`)
+  }
+}
+
+function reply(link: Link | undefined, { group, generations }: GroupRecord, kind: Kind): void {
+  const reversed = { from: generations.to, to: generations.from }
+  link?.outbox.sendControl(encodeRecord(kind, group, undefined, reversed))
+}
+
+/** Records what the kind of a record shows about its sender. */
+function notePresence(route: Route, kind: number): void {
+  if (kind === Kind.absent) route.isAbsent = true
+  else if (kind === Kind.deferred) {
+    route.deferredAt = route.link.monitor.losses
+    route.pausing?.checkMembers(false)
+  } else if (route.isAbsent || route.deferredAt !== null) {
+    route.isAbsent = false
+    route.deferredAt = null
+    route.pausing?.checkMembers(true)
   }
 }
 

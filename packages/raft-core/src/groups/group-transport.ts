@@ -179,11 +179,12 @@ export class GroupTransport implements Transport, Closable {
 
   async close(): Promise<void> {
     this.#closed.abort(new RaftError('STOPPED', 'the transport was disposed'))
+    this.#shared.pacer.release(this.#name)
     if (this.#handlers === null) return
-    this.pausing?.wake()
+    this.pausing?.noteStop()
     for (const route of this.#routes.values()) {
       // The process stays connected, so only this record lets the peers fail over immediately.
-      if (route.link.id !== this.#shared.id)
+      if (route.link.id !== this.#shared.id && !this.pausing?.hasLeft)
         this.#send(
           route,
           encodeRecord(Kind.absent, this.#name, undefined, route.generations),
@@ -193,7 +194,6 @@ export class GroupTransport implements Transport, Closable {
     }
     this.#handlers = null
     this.#shared.running.delete(this.#name)
-    this.#shared.pacer.release(this.#name)
     this.#shared.onGroupsChanged()
     this.#shared.links.announce()
   }
@@ -205,7 +205,9 @@ export class GroupTransport implements Transport, Closable {
       name,
       member,
       pacer: this.#shared.pacer,
-      routeTo: (id) => this.#routes.get(id),
+      environment: this.#shared.environment,
+      routes: this.#routes,
+      isHosted: this.generation !== null,
       send: ({ link, generations }, kind, body) =>
         link.outbox.sendControl(encodeRecord(kind, name, body, generations)),
     })
@@ -255,6 +257,8 @@ export class GroupTransport implements Transport, Closable {
       bytes: 0,
       onLost: () => later(() => handlers.onUnreachable(id)),
       hasSent: false,
+      isAbsent: false,
+      deferredAt: null,
       slot: null,
       isSendingSnapshot: false,
       wastedSlices: 0,

@@ -19,7 +19,8 @@ export interface Listing {
 /** What a link needs from its groups' `Pausing`. */
 interface PauseState {
   readonly isPaused: boolean
-  checkLinks(): void
+  checkLink(route: Route): void
+  checkMembers(isUrgent: boolean): void
 }
 
 /** The path from a running group to one of its peers. */
@@ -35,6 +36,10 @@ export interface Route extends Backlog, TransferHistory {
   listing: Listing
   /** Whether the group has sent a message since it was last told of a loss. */
   hasSent: boolean
+  /** True from the peer's `absent` record until a record from its node. */
+  isAbsent: boolean
+  /** The link's `losses` at the peer's `deferred` record, or null after a record from its node. */
+  deferredAt: number | null
   slot: Slot | null
   isSendingSnapshot: boolean
 }
@@ -77,7 +82,7 @@ export function sendHello({ link, group, generations }: Route): void {
 
 /** Lets the paused groups react to a change of the link's monitor. */
 export function checkPaused({ routes }: Link): void {
-  for (const { pausing } of routes) pausing?.checkLinks()
+  for (const route of routes) route.pausing?.checkLink(route)
 }
 
 /**

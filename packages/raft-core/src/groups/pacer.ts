@@ -5,8 +5,8 @@ const STEP_MS = 50
 const TASKS_PER_STEP = 20
 /** A step that is later than this shows that the process is overloaded, and runs one background task. */
 const MAX_LAG_MS = 25
-/** The number of groups that background tasks may keep active. */
-const MAX_ACTIVE = 500
+/** The number of groups that background tasks may keep active. Urgent tasks have twice the limit. */
+const MAX_ACTIVE = 150
 /** A group that has not paused by then is busy by itself, and no longer counts. */
 const MAX_ACTIVE_MS = 5_000
 
@@ -16,6 +16,7 @@ const MAX_ACTIVE_MS = 5_000
  */
 export class Pacer {
   readonly #environment: Environment
+  readonly #maxActive: number
   readonly #urgent = new Map<string, () => void>()
   readonly #background = new Map<string, () => void>()
   /** When the task of each active group ran, oldest first. */
@@ -24,11 +25,15 @@ export class Pacer {
   #backgroundLeft = TASKS_PER_STEP
   #stopTimer: (() => void) | null = null
 
-  constructor(environment: Environment) {
+  constructor(environment: Environment, maxActive: number = MAX_ACTIVE) {
+    this.#maxActive = maxActive
     this.#environment = environment
   }
 
-  /** Queues a group's task. An urgent one goes first, and does not wait for other groups to pause. */
+  /**
+   * Queues a group's task. An urgent task, for which another process is waiting, goes first. It has slots
+   * of its own, so that two processes cannot fill theirs with groups that wait for each other.
+   */
   add(group: string, task: () => void, isUrgent: boolean): void {
     if (isUrgent) this.#background.delete(group)
     const queue = isUrgent || this.#urgent.has(group) ? this.#urgent : this.#background
@@ -43,7 +48,7 @@ export class Pacer {
     this.#background.delete(group)
   }
 
-  /** Records that a group has paused or stopped. */
+  /** Records that a group has paused, has stopped, or serves requests. */
   release(group: string): void {
     this.#active.delete(group)
   }
@@ -74,7 +79,7 @@ export class Pacer {
     }
     for (const queue of [this.#urgent, this.#background])
       for (const [group, task] of queue) {
-        if (this.#tasksLeft === 0) return
+        if (this.#tasksLeft === 0 || this.#active.size >= 2 * this.#maxActive) return
         if (queue === this.#background && !this.#takeBackgroundTurn()) return
         this.#tasksLeft -= 1
         queue.delete(group)
@@ -85,6 +90,6 @@ export class Pacer {
   }
 
   #takeBackgroundTurn(): boolean {
-    return this.#active.size < MAX_ACTIVE && this.#backgroundLeft-- > 0
+    return this.#active.size < this.#maxActive && this.#backgroundLeft-- > 0
   }
 }

@@ -1,174 +1,280 @@
 /**
- * Stops the timers of an idle group. Only timers stop: a paused node still handles every message and
- * request, so pausing cannot affect safety. Three rules preserve liveness:
+ * Stops the timers of a group that is idle, or that can make no progress. Only timers stop: a paused node
+ * still handles every message and request, so pausing cannot affect safety. These rules preserve liveness:
  *
- * 1. An idle leader asks its reachable followers to pause. It pauses once all of them have agreed, and
- *    are a quorum with it. A follower agrees only if it is idle at the same term and index.
- * 2. A member that is no longer idle, or that stops, wakes everyone with whom it has an agreement.
+ * 1. An idle leader asks its followers to pause, except those that are lost or `deferred`. It pauses once
+ *    all of them have agreed, and are a quorum with it. A follower agrees if it is idle at the same term
+ *    and index, or if it is blocked by its disk or its state machine.
+ * 2. A member that wakes, or that stops, wakes everyone with whom it has an agreement.
  * 3. A member also wakes if it cannot rely on rule 2, because the other process is lost, has restarted,
  *    or has sent a `wake` that did not arrive. A leader wakes when a missing follower returns.
+ * 4. In a group host, a node without a leader pauses by itself if it cannot elect one. It wakes when a
+ *    member returns. If it misses that event, the host's polls wake it.
+ *
+ * A node wakes immediately for a request, and for another member that is awake. Every other cause waits
+ * for the pacer.
  */
 import { Reader, Writer } from '../codec/bytes.ts'
 import type { ActivityListener, GroupMember } from '../contracts/group-context.ts'
+import { type Environment, runAfter } from '../environment.ts'
 import type { Message } from '../messages.ts'
-import { quorumValue } from '../protocol/quorum.ts'
 import type { NodeId } from '../types.ts'
+import { Agreements } from './agreements.ts'
 import type { Route } from './links.ts'
 import type { Pacer } from './pacer.ts'
 import { Kind } from './records.ts'
 
-interface Agreement {
-  isConfirmed: boolean
-  /** The counters of the link's monitor when the agreement was made. */
-  readonly losses: number
-  readonly restarts: number
-}
+/** Every voter campaigns within this many election timeouts. */
+const CAMPAIGN_TIMEOUTS = 3
 
 interface Dependencies {
   readonly name: string
   readonly member: GroupMember
   readonly pacer: Pacer
-  readonly routeTo: (id: NodeId) => Route | undefined
+  readonly environment: Environment
+  readonly routes: ReadonlyMap<NodeId, Route>
+  readonly isHosted: boolean
   readonly send: (route: Route, kind: Kind, body?: Uint8Array) => void
 }
 
 export class Pausing implements ActivityListener {
   isPaused = false
+  /** True if the node has stopped without waking its group. */
+  hasLeft = false
   readonly #parts: Dependencies
-  /** On a leader, the followers that it has asked. On a paused follower, its leader. */
-  readonly #agreements = new Map<Route, Agreement>()
-  #idleTicks = 0
-  /** The term and the last index that the node had when it became idle. */
-  #idleAt = { term: 0, index: 0 }
+  readonly #agreements: Agreements
+  #quietTicks = 0
+  /** The state of the node when it became quiet. */
+  #quietAt = { term: 0, index: 0, leader: null as NodeId | null }
+  /** True from a request until the next pause. */
+  #isRequested = false
+  /** The members that have received `wanted` since the last tick. */
+  readonly #urged = new Set<Route>()
+  /** True if the node must wake even if its agreements hold. */
+  #isDue = false
+  #mayLeave = false
+  #stopTimer: (() => void) | null = null
 
   constructor(parts: Dependencies) {
     this.#parts = parts
+    this.#agreements = new Agreements(parts.member, parts.routes)
+  }
+
+  /** Lets a paused node stop without waking its group. Call it if the process is exiting (rule 3). */
+  allowLeaving(): void {
+    this.#mayLeave = true
+  }
+
+  // The node reports the following events.
+
+  noteRequest(): void {
+    if (!this.#isRequested) this.#parts.pacer.release(this.#parts.name)
+    this.#isRequested = true
+    this.#resume()
   }
 
   afterIteration(hasTicked: boolean, hasWorked: boolean): void {
-    if (this.#idleTicks > 0 && (hasWorked || !this.#isStillIdle())) return this.wake()
-    const { member } = this.#parts
-    if (!hasTicked || this.isPaused || !member.isIdle()) return
-    const { id, leader, term, lastIndex } = member.raft
-    if (this.#idleTicks++ === 0) this.#idleAt = { term, index: lastIndex }
-    if (leader === id && this.#idleTicks >= member.options.electionTicks) this.#askFollowers()
+    const hasChanged = this.#quietTicks > 0 && (hasWorked || !this.#isStillQuiet())
+    if (this.isPaused && hasChanged) return this.wakeSoon()
+    if (this.isPaused) return this.#quietAt.leader === null ? undefined : this.checkMembers(false)
+    if (hasChanged) this.#wake()
+    if (hasTicked) this.#urged.clear()
+    if (this.#isRequested) this.#urgeMissingMembers()
+    if (hasTicked) this.#tick()
   }
+
+  noteStop(): void {
+    if (this.isPaused && this.#mayLeave) {
+      this.hasLeft = true
+      this.#agreements.clear()
+      // Without responsive followers, a leader does not hand over.
+      this.#reportFollowers()
+    }
+    this.#wake()
+  }
+
+  // The other members cause the following events.
 
   /** Called before the node receives a message. */
   noteMessage({ type, from }: Message): void {
-    if (this.#agreements.size === 0 && !this.isPaused) return
-    // The leader keeps sending heartbeats until the last follower has agreed.
-    if (type === 'heartbeat' || type === 'heartbeat-reply') return
-    // A follower that cannot reach a healthy leader must not keep the group awake.
+    if (type === 'propose' || type === 'read-index') return this.noteRequest()
+    if (!this.isPaused || type.endsWith('-reply')) return
     const { id, leader } = this.#parts.member.raft
-    if (type === 'pre-vote' && leader !== id && leader !== from && !this.#mustWake()) return
-    this.wake()
+    const route = this.#parts.routes.get(from)
+    // The leader sends `wake` when it needs this node's timers.
+    if (type !== 'pre-vote') return from === leader ? undefined : this.#wakeFor(route)
+    if (leader === null) return this.wakeSoon(true)
+    // A follower that cannot reach a healthy leader must not keep the group awake.
+    if (leader !== id && (leader === from || !this.#agreements.areSufficient()))
+      this.#wakeFor(route)
   }
 
   handleRecord(route: Route, kind: number, body: Uint8Array): void {
-    if (kind === Kind.wake) {
-      if (this.#agreements.delete(route)) this.wake()
-      return
+    if (kind === Kind.wanted) this.#resume()
+    else if (kind === Kind.wake && this.#agreements.delete(route)) this.#wakeFor(route)
+    else if (kind === Kind.pause) this.#answerLeader(route, body)
+    else if (kind === Kind.paused) this.#countFollower(route, body)
+    else if (kind === Kind.inquire && this.isPaused) {
+      this.wakeSoon()
+      this.#parts.send(route, Kind.deferred)
     }
-    const reader = new Reader(body)
-    const [term, index] = [reader.u64(), reader.u64()]
-    const isSame = this.#idleTicks > 0 && term === this.#idleAt.term && index === this.#idleAt.index
-    if (!isSame || !this.#isStillIdle()) return
-    const agreement = this.#agreements.get(route)
-    if (kind === Kind.paused && agreement !== undefined) agreement.isConfirmed = true
-    if (kind !== Kind.pause || route.id !== this.#parts.member.raft.leader) return
-    this.#propose(route, Kind.paused)
-    this.#pause()
   }
 
-  /** Applies rule 3 after a change of one of the links. */
-  checkLinks(): void {
-    if (!this.#mustWake()) return
+  /** Applies rules 3 and 4 after a change of a link. */
+  checkLink(route: Route): void {
+    if (this.#parts.member.raft.leader === null && this.#agreements.isLost(route)) return
+    this.checkMembers(false)
+    // The pacer of a process that returns must decide the order, because all others have work for it.
+    if (this.isPaused && this.#agreements.awaited().includes(route))
+      this.#parts.send(route, Kind.inquire)
+  }
+
+  /** Applies rules 3 and 4. `isUrgent` is true if another member is awake, and waits for this one. */
+  checkMembers(isUrgent: boolean): void {
+    if (!this.isPaused) return
     const { name, pacer, member } = this.#parts
-    pacer.add(name, () => this.wake(), member.raft.leader !== member.raft.id)
+    const { id, leader } = member.raft
+    this.#reportFollowers()
+    this.#startTimer()
+    const mustWake =
+      leader === null ? this.#agreements.canElect() : !this.#agreements.areSufficient()
+    if (mustWake && leader !== id) this.wakeSoon(isUrgent)
+    else if (mustWake) pacer.add(name, () => this.#resume(), isUrgent)
+    else if (!this.#isDue) pacer.cancel(name)
   }
 
-  wake(): void {
-    const { name, pacer, member, send } = this.#parts
-    this.#idleTicks = 0
+  /** Wakes a paused node through the pacer. */
+  wakeSoon(isUrgent = false): void {
+    if (!this.isPaused) return
+    this.#isDue = true
+    this.#parts.pacer.add(this.#parts.name, () => this.#resume(), isUrgent)
+  }
+
+  /** A member that receives no replies does not wait for this node, so its pacer does not cover it. */
+  #wakeFor(route: Route | undefined): void {
+    if (this.isPaused && route !== undefined && this.#agreements.isLost(route)) this.wakeSoon()
+    else this.#wake()
+  }
+
+  /** Wakes on this node's own initiative. */
+  #resume(): void {
+    const { member } = this.#parts
+    if (this.isPaused && member.raft.leader === null) member.seekLeader()
+    this.#wake()
+  }
+
+  #wake(): void {
+    if (this.#quietTicks === 0) return
+    this.#quietTicks = 0
     if (this.isPaused) {
-      pacer.cancel(name)
-      member.startTimers()
+      this.#isDue = false
+      this.#parts.pacer.cancel(this.#parts.name)
+      this.#stopTimer?.()
+      this.#parts.member.startTimers()
     }
     this.isPaused = false
-    for (const [route, { restarts }] of this.#agreements) {
-      const { monitor } = route.link
-      monitor.wakesSent += 1
-      send(route, Kind.wake)
+    this.#agreements.clear((route, isDown) => {
+      route.link.monitor.wakesSent += 1
+      this.#parts.send(route, Kind.wake)
       // The follower has missed an election timeout's worth of heartbeats already.
-      if (this.#isLost(route) || monitor.restarts !== restarts) route.handlers.onDown?.(route.id)
-    }
-    this.#agreements.clear()
+      if (isDown) route.handlers.onDown?.(route.id)
+    })
   }
 
-  #isStillIdle(): boolean {
+  /** Lets the members that a request may need skip their pacers. */
+  #urgeMissingMembers(): void {
+    const { member, routes, send } = this.#parts
+    for (const route of routes.values()) {
+      const isMissing = member.raft.leader === null || route.deferredAt !== null
+      if (!isMissing || this.#urged.has(route) || route.id === member.raft.id) continue
+      this.#urged.add(route)
+      if (!this.#agreements.isLost(route)) send(route, Kind.wanted)
+    }
+  }
+
+  #tick(): void {
+    const { member, isHosted } = this.#parts
+    if (!member.isQuiet()) return
+    const { id, leader, term, lastIndex } = member.raft
+    const { electionTicks } = member.options
+    if (this.#quietTicks++ === 0) this.#quietAt = { term, index: lastIndex, leader }
+    // Another request is likely to follow.
+    if (this.#isRequested && this.#quietTicks < electionTicks) return
+    if (leader === id) return this.#askFollowers()
+    if (leader !== null || !isHosted) return
+    const hasTried = this.#quietTicks > CAMPAIGN_TIMEOUTS * electionTicks
+    if (hasTried || !this.#agreements.canElect()) this.#pause()
+  }
+
+  #isStillQuiet(): boolean {
     const { member } = this.#parts
-    const { term, index } = this.#idleAt
-    return member.raft.term === term && member.raft.lastIndex === index && member.isIdle()
+    const { raft } = member
+    const { term, index, leader } = this.#quietAt
+    const isSame = raft.term === term && raft.lastIndex === index && raft.leader === leader
+    return isSame && member.isQuiet()
   }
 
   #askFollowers(): void {
-    const { member, routeTo } = this.#parts
-    const { peers, lastIndex } = member.raft
-    const reachable: Route[] = []
-    for (const { id, matchIndex } of peers) {
-      const route = routeTo(id)
-      if (route === undefined || route.link.monitor.kind === 'old') return
-      if (this.#isLost(route)) continue
-      if (matchIndex < lastIndex) return
-      reachable.push(route)
+    const { member, routes, send } = this.#parts
+    const awaited = this.#agreements.awaited()
+    const isOld = ({ id }: { id: NodeId }): boolean => routes.get(id)?.link.monitor.kind === 'old'
+    if (member.raft.peers.some(isOld) || !awaited.every(({ id }) => member.mayPause(id))) return
+    const body = new Writer()
+    body.u64(this.#quietAt.term)
+    body.u64(this.#quietAt.index)
+    for (const route of awaited) {
+      this.#agreements.add(route, { isConfirmed: false })
+      send(route, Kind.pause, body.finish())
     }
-    const undecided = reachable.filter((route) => !this.#agreements.get(route)?.isConfirmed)
-    for (const route of undecided) this.#propose(route, Kind.pause)
-    if (undecided.length > 0) return
-    if (this.#hasFailedAgreement()) this.wake()
-    else this.#pause()
+    if (this.#agreements.areSufficient()) this.#pause()
   }
 
-  #propose(route: Route, kind: Kind): void {
-    const { losses, restarts } = route.link.monitor
-    this.#agreements.set(route, { isConfirmed: kind === Kind.paused, losses, restarts })
-    const writer = new Writer()
-    writer.u64(this.#idleAt.term)
-    writer.u64(this.#idleAt.index)
-    this.#parts.send(route, kind, writer.finish())
+  #answerLeader(route: Route, body: Uint8Array): void {
+    const { member, send } = this.#parts
+    if (route.id !== member.raft.leader) return
+    // The leader is awake, so its `wake` was lost.
+    if (!this.#matches(body, member.isBlocked())) return this.isPaused ? this.#wake() : undefined
+    this.#agreements.add(route, { isConfirmed: true })
+    send(route, Kind.paused, body)
+    this.#pause()
+  }
+
+  #countFollower(route: Route, body: Uint8Array): void {
+    const { id, leader } = this.#parts.member.raft
+    if (leader !== id || !this.#matches(body, false)) return
+    this.#agreements.confirm(route)
+    if (this.#agreements.areSufficient()) this.#pause()
+  }
+
+  #matches(body: Uint8Array, isAnyIndex: boolean): boolean {
+    const reader = new Reader(body)
+    const [term, index] = [reader.u64(), reader.u64()]
+    if (this.#quietTicks === 0 || !this.#isStillQuiet()) return false
+    return term === this.#quietAt.term && (isAnyIndex || index === this.#quietAt.index)
   }
 
   #pause(): void {
     if (this.isPaused) return
     const { name, pacer, member } = this.#parts
     this.isPaused = true
+    this.#isRequested = false
+    this.#urged.clear()
     member.stopTimers()
     pacer.release(name)
+    this.#reportFollowers()
+    this.#startTimer()
   }
 
-  #mustWake(): boolean {
-    return this.isPaused && this.#hasFailedAgreement()
+  /** A paused leader receives no replies, so the agreements show which followers are responsive. */
+  #reportFollowers(): void {
+    this.#parts.member.setResponsive((id) => this.#agreements.holds(id))
   }
 
-  #hasFailedAgreement(): boolean {
-    const { member, routeTo } = this.#parts
-    const { id, leader, membership, peers } = member.raft
-    for (const [route, { losses }] of this.#agreements)
-      if (route.link.monitor.losses !== losses || (leader !== id && this.#isLost(route)))
-        return true
-    if (leader !== id) return false
-    const reachable = peers
-      .flatMap((peer) => routeTo(peer.id) ?? [])
-      .filter((to) => !this.#isLost(to))
-    if (reachable.some((route) => this.#agreements.get(route)?.isConfirmed !== true)) return true
-    const isPresent = (voter: NodeId): boolean =>
-      voter === id || reachable.some((to) => to.id === voter)
-    return quorumValue(membership, (voter) => Number(isPresent(voter))) === 0
-  }
-
-  #isLost({ link }: Route): boolean {
-    const { electionTicks, tickMs } = this.#parts.member.options
-    return link.monitor.isLost(electionTicks * tickMs)
+  #startTimer(): void {
+    const { member, environment } = this.#parts
+    const delayMs = Math.max(0, member.ticksUntilWork()) * member.options.tickMs
+    this.#stopTimer?.()
+    this.#stopTimer =
+      delayMs === Infinity ? null : runAfter(environment, delayMs, () => this.wakeSoon())
   }
 }

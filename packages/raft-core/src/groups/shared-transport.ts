@@ -138,7 +138,9 @@ export interface Sharing {
 
 export function share(
   transport: Transport,
-  options: Omit<SharedTransportOptions, 'onStoppedGroup' | 'onWarning'>,
+  options: Omit<SharedTransportOptions, 'onStoppedGroup' | 'onWarning'> & {
+    readonly maxPacedGroups?: number | undefined
+  },
   listener: Listener & { stampFor?(peer: NodeId): Uint8Array },
   warn: Warn,
 ): Sharing {
@@ -148,7 +150,7 @@ export function share(
   const stampFor = (peer: NodeId): Uint8Array => listener.stampFor?.(peer) ?? NO_STAMP
   const links = new Links({ ...limits, transport, environment, ownId: id, stampFor })
   const sharedEnvironment = shareEnvironment(environment)
-  const pacer = new Pacer(sharedEnvironment)
+  const pacer = new Pacer(sharedEnvironment, options.maxPacedGroups)
   const running = new Map<string, GroupTransport>()
   let listed: readonly Peer[] = []
   let starting: Promise<void> | null = null
@@ -181,6 +183,7 @@ export function share(
   }
 
   async function dispose(): Promise<void> {
+    for (const { pausing } of running.values()) pausing?.allowLeaving()
     await Promise.all(Array.from(running.values(), (group) => group.close()))
     updateHeartbeats()
     pacer.close()

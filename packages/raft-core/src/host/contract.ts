@@ -46,6 +46,12 @@ export interface GroupHostOptions<Group extends HostedGroup> extends Pick<
    * `status().rollback.awaitedPeers` is empty. Default false.
    */
   readonly allowRollback?: boolean | undefined
+  /**
+   * Lowers the pacer's limit, so that a simulation with few groups reaches it.
+   *
+   * @internal
+   */
+  readonly maxPacedGroups?: number | undefined
 }
 
 /** Process ids: either `members`, or `from` and `to`. Omit `from` to add a replica, or `to` to remove one. */
@@ -90,6 +96,16 @@ export interface RecoverGroupOptions extends Pick<RecoveryOptions, 'firstCommand
   }>
 }
 
+/** Another process, as this one sees it. */
+export interface HostPeerStatus {
+  readonly id: NodeId
+  /**
+   * `connecting` before the first message, `down` if the transport reports that the process has exited, and
+   * `unresponsive` after a second without a reply.
+   */
+  readonly state: 'up' | 'connecting' | 'down' | 'unresponsive'
+}
+
 export interface GroupHostStatus {
   /** The number of groups with a replica on this process. */
   readonly groups: number
@@ -97,8 +113,15 @@ export interface GroupHostStatus {
   readonly starting: number
   /** The number of groups that this process leads. */
   readonly leading: number
-  /** The number of idle groups whose timers are stopped. */
+  /** The number of groups whose timers are stopped, because they are idle or can make no progress. */
   readonly paused: number
+  /**
+   * The number of running groups that lack a member, because its process is down or unresponsive. A group's
+   * leader also counts a member that has not started, has failed, is catching up, or has a stalled disk.
+   */
+  readonly degraded?: number
+  /** The other processes in `peers`. */
+  readonly peers?: readonly HostPeerStatus[]
   /** The running groups that know no leader. */
   readonly leaderless: readonly string[]
   /** The groups that have failed to start, to run or to be deleted, and that will be retried. */
@@ -222,4 +245,7 @@ export interface StartedGroupHost<Group extends HostedGroup> extends GroupHost<G
    * `MEMBERSHIP_CHANGE_REFUSED` on a non-member if two groups have the name.
    */
   describe(name: string, options?: Waiting): Promise<GroupDescription | undefined>
+
+  /** Reports the state of all groups and peers, without contacting other processes. */
+  status(): GroupHostStatus & Required<Pick<GroupHostStatus, 'degraded' | 'peers'>>
 }

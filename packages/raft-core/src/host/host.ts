@@ -47,6 +47,7 @@ const OPTIONS = [
   'deleteState',
   'onWarning',
   'allowRollback',
+  'maxPacedGroups',
   'id',
   'maxQueuedBytes',
   'maxInflightBytes',
@@ -104,6 +105,7 @@ export async function startGroupHost<Group extends HostedGroup>(
         return rollbacks.rollback === undefined
       },
       onContact: (contact) => replicas.noteContact(contact),
+      onNeeded: (name, generation, need) => replicas.noteNeeded(name, generation, need),
       onHostRecord: (from, name, body) => requests.receive(from, name, body),
     },
     warn,
@@ -193,9 +195,10 @@ export async function startGroupHost<Group extends HostedGroup>(
     const attempt = (work: Promise<unknown>): Promise<unknown> =>
       work.catch((error: Error) => failures.push(error))
     // After a failure, the nodes must not even hand over their leadership.
-    if (cause !== null) await Promise.all([attempt(rollbacks.save()), attempt(network.close())])
+    const disconnecting =
+      cause === null ? [] : [attempt(rollbacks.save()), attempt(network.close())]
     requests.close()
-    await Promise.all(Array.from(replicas.values(), (replica) => replica.close()))
+    await Promise.all([...disconnecting, replicas.close({ isOrderly: cause === null })])
     await attempt(network.close())
     if (rollbacks.isChanged) await attempt(rollbacks.save())
     await saving
@@ -221,8 +224,7 @@ export async function startGroupHost<Group extends HostedGroup>(
     await close()
     throw error
   }
-  for (const replica of replicas.values())
-    if (replica.hasStorage) shared.pacer.add(replica.name, () => replica.resume(), false)
+  replicas.startAll()
 
   /** Checks a call, and names the group in its error. */
   async function run<Value>(
@@ -296,8 +298,7 @@ export async function startGroupHost<Group extends HostedGroup>(
       self = peers.find((peer) => peer.id === id) ?? self
       if (!signal.aborted) network.setPeers(peers)
     },
-    status: () =>
-      statusOf(replicas.values(), shared, budgets, allowRollback ? context.awaitedPeers() : null),
+    status: () => statusOf(context, replicas, budgets),
     stopped,
     close,
     [Symbol.asyncDispose]: close,

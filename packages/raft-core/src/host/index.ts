@@ -12,6 +12,7 @@ export type {
   GroupOptions,
   GroupSelection,
   HostedGroup,
+  HostPeerStatus,
   Move,
   RecoverGroupOptions,
   RestoreGroupOptions,

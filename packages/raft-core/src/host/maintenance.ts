@@ -42,6 +42,8 @@ export class Maintenance<Group extends HostedGroup> {
     const lost = this.#context.peers().filter(({ id }) => shared.links.get(id)?.monitor.isLost())
     const hasPeerReturned = lost.length < this.#lostPeers
     this.#lostPeers = lost.length
+    // Otherwise, the first replicas would be due again before the last ones have had their turn.
+    const maxInterval = Math.max(MAX_POLL_INTERVAL, this.#replicas.size / MAX_POLLS_PER_CHECK)
     let polls = 0
     for (const replica of this.#replicas.values()) {
       const { name, isLive, member, record, isStopped } = replica
@@ -64,7 +66,7 @@ export class Maintenance<Group extends HostedGroup> {
       replica.hasNews = false
       if (++schedule.checks < schedule.due || schedule.isRunning) continue
       if (polls++ >= MAX_POLLS_PER_CHECK) continue
-      schedule.due = schedule.checks + Math.min(schedule.checks, MAX_POLL_INTERVAL)
+      schedule.due = schedule.checks + Math.min(schedule.checks, maxInterval)
       schedule.isRunning = true
       spawn(
         name,

@@ -8,7 +8,6 @@ import type { Message } from '../messages.ts'
 import { RECOVERY_TERM_STEP } from '../node/recover-cluster.ts'
 import { CLUSTER_ID_INDEX } from '../protocol/cluster-id.ts'
 import { bootstrapMembership, type NodeId, type Peer, ORIGIN } from '../types.ts'
-import { AbortScope } from '../waiting.ts'
 import { inGroup, namesGroup } from '../warnings.ts'
 import type { HostContext } from './context.ts'
 import type { GroupOptions, HostedGroup, Move } from './contract.ts'
@@ -78,6 +77,11 @@ export class Replica<Group extends HostedGroup> {
 
   get isPaused(): boolean {
     return this.#run?.transport.pausing?.isPaused ?? false
+  }
+
+  /** Whether the replica is starting, running or stopping. */
+  get isStarted(): boolean {
+    return this.#run !== null
   }
 
   /** Null unless the node is running. */
@@ -246,6 +250,8 @@ export class Replica<Group extends HostedGroup> {
 
   /** Stops the replica when the host stops, after any change in progress. */
   async close(): Promise<void> {
+    this.#run?.transport.pausing?.allowLeaving()
+    this.#run?.stopping.abort(this.#context.signal.reason)
     await this.#lastChange
     await this.stop()
   }
@@ -254,14 +260,14 @@ export class Replica<Group extends HostedGroup> {
   start(contacts?: readonly Peer[]): void {
     const { founders, isRolledBack, recovery } = this.record
     if (this.#run !== null || isRolledBack === true || recovery !== undefined) return
-    const { shared, signal } = this.#context
+    const { shared } = this.#context
     shared.pacer.cancel(this.name)
     this.#cancelRetry?.()
     this.#cancelRetry = null
     const transport = new GroupTransport(this.name, shared, this.record.generation)
     transport.admits = (message) => this.#admits(message, transport.member)
     this.#log = undefined
-    const stopping = new AbortScope(signal)
+    const stopping = new AbortController()
     const storage = this.#openStorage()
     const first = founders
       ? { membership: bootstrapMembership(founders) }
@@ -279,6 +285,13 @@ export class Replica<Group extends HostedGroup> {
     // The host reports the failure itself, so a caller need not.
     started.catch(() => {})
     this.#run = { transport, stopping, started, ended }
+  }
+
+  /** Covers a lost event, after which a replica without a leader would wait for this one. */
+  wakeIfNeeded({ replica }: Report): void {
+    const leader = this.member?.raft.leader
+    if (replica?.leader === null && (leader === null || leader === this.id))
+      this.#run?.transport.pausing?.wakeSoon()
   }
 
   /** Starts a stored replica, or completes an interrupted deletion, unless a retry is scheduled. */

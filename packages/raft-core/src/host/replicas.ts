@@ -1,6 +1,6 @@
 import type { CatalogEntry } from '../contracts/group-catalog.ts'
 import { RaftError } from '../errors.ts'
-import type { Contact } from '../groups/dispatcher.ts'
+import type { Contact, Need } from '../groups/dispatcher.ts'
 import { formatReplicaId, parseReplicaId, processOf } from '../groups/replica-id.ts'
 import type { NodeId } from '../types.ts'
 import { AbortScope, sleep } from '../waiting.ts'
@@ -8,6 +8,7 @@ import { inGroup } from '../warnings.ts'
 import type { HostContext } from './context.ts'
 import type { HostedGroup } from './contract.ts'
 import { isSameGroup, isSuperseded } from './identity.ts'
+import { leaderPriorityOf } from './leader-priority.ts'
 import { findUnconfirmed, latestView, type Poll } from './poll.ts'
 import { type GroupRecord, hasPendingWork, isDeletedIn, NO_RECORD, recordOf } from './records.ts'
 import { Replica } from './replica.ts'
@@ -49,6 +50,10 @@ export class Replicas<Group extends HostedGroup> {
         this.#replicas.set(name, new Replica(context, name, record, hasStorage))
       else this.#ended.set(name, record)
     }
+  }
+
+  get size(): number {
+    return this.#replicas.size
   }
 
   get(name: string): Replica<Group> | undefined {
@@ -144,6 +149,23 @@ export class Replicas<Group extends HostedGroup> {
     await Promise.all(Array.from(this.#replicas.values(), prepare))
   }
 
+  /** A group then usually starts first on its preferred process, and needs no leadership transfer. */
+  startAll(): void {
+    const { id, shared } = this.#context
+    const stored = [...this.#replicas.values()].filter(({ hasStorage }) => hasStorage)
+    const ranked = stored.map((replica) => ({ replica, rank: leaderPriorityOf(replica.name, id) }))
+    for (const { replica } of ranked.sort((a, b) => b.rank - a.rank))
+      shared.pacer.add(replica.name, () => replica.resume(), false)
+  }
+
+  /** Closing thousands of paused replicas would delay the leadership transfers, so those go first. */
+  async close({ isOrderly }: { readonly isOrderly: boolean }): Promise<void> {
+    const all = [...this.#replicas.values()]
+    const first = all.filter(({ isPaused }) => isOrderly && !isPaused)
+    if (first.length > 0) await Promise.all(first.map((replica) => replica.close()))
+    await Promise.all(all.map((replica) => replica.close()))
+  }
+
   /** Exchanges reports with a process. Resolves with its report, or null if it does not reply. */
   async exchange(name: string, process: NodeId, patience?: Patience): Promise<Report | null> {
     const own = this.reportOn(name)
@@ -186,6 +208,7 @@ export class Replicas<Group extends HostedGroup> {
     await this.#awaitStart(name)
     const isCreated = await this.change(name, async (replica) => {
       await this.#applyNews(replica, report)
+      replica.wakeIfNeeded(report)
       // The sender cannot join, so this replica's creation may need a repair.
       replica.hasNews ||= isBlank(replica.state) && hasEnded(report, replica.record.generation)
       return await this.#joinIfInvited(replica, report)
@@ -268,14 +291,23 @@ export class Replicas<Group extends HostedGroup> {
     await Promise.race([starting, sleep(shared.environment, START_WAIT_MS, waiting.signal)])
   }
 
+  /** Starts a replica that a peer needs. Returns false unless the replica is stored here. */
+  noteNeeded(name: string, generation: number, need: Need): boolean {
+    const replica = this.#replicas.get(name)
+    if (!replica?.isLive || replica.record.generation !== generation) return false
+    if (replica.isStopped || replica.isStarted) return true
+    if (need === 'now') replica.resume()
+    else this.#context.shared.pacer.add(name, () => replica.resume(), need === 'soon')
+    return true
+  }
+
   /** Handles a Raft message for a replica that is not running, or has not admitted it. */
   noteContact({ name, from, generation, mayCreate, hadEntries }: Contact): void {
-    const { shared, spawn, onRollback, allowRollback } = this.#context
+    const { spawn, onRollback, allowRollback } = this.#context
     const replica = this.#replicas.get(name)
     const record = this.#recordOf(name)
     if (replica?.isLive && generation === record.generation) {
       if (replica.member !== null) spawn(name, this.exchange(name, from))
-      else if (!replica.isStopped) shared.pacer.add(name, () => replica.resume(), true)
       return
     }
     if (replica?.isChanging) return

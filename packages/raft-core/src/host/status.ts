@@ -1,29 +1,33 @@
-import type { SharedState } from '../groups/group-transport.ts'
+import type { GroupMember } from '../contracts/group-context.ts'
+import type { PeerMonitor } from '../groups/peer-monitor.ts'
+import { processOf } from '../groups/replica-id.ts'
 import type { SharedBudgets } from '../node/shared-budget.ts'
 import type { NodeId } from '../types.ts'
-import type { GroupHostStatus, HostedGroup } from './contract.ts'
-import type { Replica } from './replica.ts'
+import type { HostContext } from './context.ts'
+import type { HostedGroup, HostPeerStatus, StartedGroupHost } from './contract.ts'
+import type { Replicas } from './replicas.ts'
 
-/**
- * Reads only a few fields per group, because a metrics endpoint may call it for thousands. `awaitedPeers`
- * is null without `allowRollback`.
- */
+/** Reads only a few fields per group, because a metrics endpoint may call it for thousands. */
 export function statusOf<Group extends HostedGroup>(
-  replicas: Iterable<Replica<Group>>,
-  { links }: SharedState,
+  context: HostContext<Group>,
+  replicas: Replicas<Group>,
   budgets: SharedBudgets,
-  awaitedPeers: readonly NodeId[] | null,
-): GroupHostStatus {
-  const counts = { groups: 0, starting: 0, leading: 0, paused: 0 }
+): ReturnType<StartedGroupHost<Group>['status']> {
+  const { links } = context.shared
+  const isLost = (node: NodeId): boolean => links.get(processOf(node))?.monitor.isLost() ?? false
+  const lacksMember = (member: GroupMember): boolean =>
+    member.lacksFollower() || member.raft.membership.peers.some(({ id }) => isLost(id))
+  const counts = { groups: 0, starting: 0, leading: 0, paused: 0, degraded: 0 }
   const leaderless: string[] = []
   const failed: { name: string; error: Error }[] = []
   const rebuilding: string[] = []
-  for (const { name, isLive, isPaused, isStopped, failure, member, record } of replicas) {
+  for (const { name, isLive, isPaused, isStopped, failure, member, record } of replicas.values()) {
     if (record.isRolledBack || record.rebuild) rebuilding.push(name)
     if (failure !== null) failed.push({ name, error: failure })
     if (!isLive) continue
     counts.groups += 1
     if (isPaused) counts.paused += 1
+    if (member !== null && lacksMember(member)) counts.degraded += 1
     if (member === null) counts.starting += Number(failure === null && !isStopped)
     else if (member.raft.leader === null) leaderless.push(name)
     else if (member.raft.leader === member.raft.id) counts.leading += 1
@@ -33,7 +37,16 @@ export function statusOf<Group extends HostedGroup>(
     sending: links.budget.bytes,
     writing: budgets.entries.totalBytes,
   }
-  const status = { ...counts, leaderless, failed, queuedBytes }
-  if (awaitedPeers === null && rebuilding.length === 0) return status
-  return { ...status, rollback: { awaitedPeers: awaitedPeers ?? [], groups: rebuilding } }
+  const others = context.peers().filter(({ id }) => id !== context.id)
+  const peers = others.map(({ id }) => ({ id, state: stateOf(links.get(id)?.monitor) }))
+  const status = { ...counts, leaderless, failed, peers, queuedBytes }
+  if (!context.allowRollback && rebuilding.length === 0) return status
+  const awaitedPeers = context.allowRollback ? context.awaitedPeers() : []
+  return { ...status, rollback: { awaitedPeers, groups: rebuilding } }
+}
+
+function stateOf(monitor: PeerMonitor | undefined): HostPeerStatus['state'] {
+  if (monitor === undefined || monitor.isDown) return 'down'
+  if (monitor.isLost()) return 'unresponsive'
+  return monitor.kind === 'unknown' ? 'connecting' : 'up'
 }

@@ -45,6 +45,10 @@ export class Operations {
     this.#ticker = parts.ticker
   }
 
+  get isIdle(): boolean {
+    return this.#count === 0
+  }
+
   /** Runs an operation, subject to the `maxPendingOperations` concurrency limit. */
   async count<Value>(operation: () => Promise<Value>): Promise<Value> {
     const { maxPendingOperations } = this.#options

@@ -9,7 +9,8 @@ import type { Message } from '../messages.ts'
 import type { NodeOptions } from '../options.ts'
 import { CLUSTER_ID_INDEX } from '../protocol/cluster-id.ts'
 import { entryBytes } from '../protocol/entry-window.ts'
-import type { Effects, FetchWork, Raft } from '../protocol/raft.ts'
+import { isBlocked, lacksFollower, needsNoTicks, ticksUntilWork } from '../protocol/idle.ts'
+import { type Effects, type FetchWork, type Raft, stateOf } from '../protocol/raft.ts'
 import type { Trace } from '../trace.ts'
 import type { Entry, LogIndex, NodeId, Peer, SnapshotMeta, Term } from '../types.ts'
 import type { Warn } from '../warnings.ts'
@@ -152,7 +153,16 @@ export class RunLoop<Result> {
       transport.raftGroup?.attach({
         raft,
         options,
-        isIdle: () => this.#isIdle(),
+        isQuiet: () => this.#isQuiet(),
+        isBlocked: () => isBlocked(stateOf(raft)),
+        mayPause: (follower) => needsNoTicks(stateOf(raft), follower),
+        lacksFollower: () => lacksFollower(stateOf(raft)),
+        ticksUntilWork: () => ticksUntilWork(stateOf(raft)),
+        setResponsive(isResponsive) {
+          raft.passIdleTime(environment.now())
+          raft.setResponsive(isResponsive)
+        },
+        seekLeader: () => scheduler.enqueue(() => raft.seekLeader()),
         stopTimers: () => this.#setPaused(true),
         startTimers: () => this.#setPaused(false),
         readSnapshot: () => snapshots.read(),
@@ -160,9 +170,14 @@ export class RunLoop<Result> {
       }) ?? null
   }
 
-  #isIdle(): boolean {
-    if (this.#proposals.size > 0 || !this.#reads.isIdle || !this.#raft.isIdle) return false
-    return this.isOpen && this.#scheduler.isIdle && this.#snapshots.isIdle
+  #hasRequests(): boolean {
+    return this.#proposals.size > 0 || !this.#reads.isIdle || !this.operations.isIdle
+  }
+
+  #isQuiet(): boolean {
+    if (this.#hasRequests() || !this.isOpen) return false
+    if (!this.#scheduler.isIdle || !this.#snapshots.isIdle) return false
+    return this.#raft.leader === null || this.#raft.isIdle || isBlocked(stateOf(this.#raft))
   }
 
   #setPaused(isPaused: boolean): void {
@@ -226,6 +241,7 @@ export class RunLoop<Result> {
   }
 
   status(): NodeStatus {
+    if (this.#isPaused) this.#raft.passIdleTime(this.#environment.now())
     const status = statusOf(this.#raft, this.#snapshots, this.#applier)
     return this.#isPaused ? { ...status, isPaused: true } : status
   }
@@ -255,6 +271,7 @@ export class RunLoop<Result> {
       ticker: this.#ticker,
       options: this.#options,
     }
+    this.#activity?.noteStop()
     if (mayHandOver && this.#raft.successors.length > 0)
       await handOver(access).catch((error: unknown) => this.lifetime.fail(error))
     const isCleanStop = !this.lifetime.isOver
@@ -284,7 +301,7 @@ export class RunLoop<Result> {
   #end(refusal: RaftError): void {
     this.#ticker.stop()
     // Paused followers rely on being told.
-    this.#activity?.afterIteration(false, true)
+    this.#activity?.noteStop()
     this.#scheduler.stop(refusal)
     this.#proposals.stop(refusal)
     this.#reads.stop(refusal)
@@ -304,6 +321,7 @@ export class RunLoop<Result> {
   #iterate(): void {
     if (this.#isPaused) this.#raft.passIdleTime(this.#environment.now())
     else this.#raft.clock(this.#environment.now())
+    if (this.#activity !== null && this.#hasRequests()) this.#activity.noteRequest()
     this.#stepMessages()
     this.#stepPeerEvents()
     const hasWorked = this.#scheduler.runJobs()

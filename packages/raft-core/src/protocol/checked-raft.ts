@@ -45,6 +45,14 @@ export class CheckedRaft extends Raft {
     this.#checked(super.passIdleTime(now))
   }
 
+  override setResponsive(isResponsive: (id: NodeId) => boolean): void {
+    this.#checked(super.setResponsive(isResponsive))
+  }
+
+  override seekLeader(): void {
+    this.#checked(super.seekLeader())
+  }
+
   override tick(): void {
     this.#checked(super.tick())
   }

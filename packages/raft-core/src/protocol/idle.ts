@@ -1,21 +1,23 @@
+import type { NodeId } from '../types.ts'
 import { hasOtherAddress } from './address-change.ts'
 import { isUnsaved } from './effects.ts'
-import { isUnconfirmed } from './stalled-leader.ts'
-import { membership, ownPriority, type RaftState } from './state.ts'
+import { ticksUntilTransfer, tickTransferHistory } from './priority.ts'
+import { isFollowing } from './progress.ts'
+import { isUnconfirmed, ticksUntilHealthy } from './stalled-leader.ts'
+import { isDiskStalled, membership, progressOf, type RaftState } from './state.ts'
 
 /**
  * Lets a node run without ticks for a while. Raft's safety does not depend on timing (§5.6), apart
  * from leases. The caller must detect a failed leader by other means in the meantime.
  */
 
-/** Whether ticks would only send and await heartbeats. */
+/** Whether ticks would only send and await heartbeats, until `ticksUntilWork` have passed. */
 export function isIdle(raft: RaftState): boolean {
   const { log, options, address } = raft
   if (raft.appliedIndex < log.lastIndex || raft.leader === null || options.reads === 'lease')
     return false
   if (raft.effects.writing !== null || isUnsaved(raft) || log.last.term < raft.term) return false
-  // The node reports priority 0 until its ticks have made it forget the slow write.
-  if (raft.slowWrites > 0) return false
+  if (ticksUntilWork(raft) <= 0) return false
   if (address !== null && hasOtherAddress(raft, raft.id, address)) return false
   if (membership(raft).outgoing.length > 0 || raft.removedSenders.size > 0) return false
   return raft.role !== 'leader' || isIdleLeader(raft)
@@ -23,12 +25,40 @@ export function isIdle(raft: RaftState): boolean {
 
 function isIdleLeader(raft: RaftState): boolean {
   if (raft.transfer !== null || raft.reads.count > 0 || isUnconfirmed(raft)) return false
-  const { voters } = membership(raft)
-  const own = ownPriority(raft)
-  return raft.peers.every(({ id, priority, silentTicks, leavingTicks }) => {
-    const isPreferred = priority > own && voters.includes(id)
-    return leavingTicks === 0 && !(isPreferred && silentTicks < raft.options.electionTicks)
-  })
+  return raft.peers.every(({ leavingTicks }) => leavingTicks === 0)
+}
+
+export function ticksUntilWork(raft: RaftState): number {
+  return Math.min(ticksUntilTransfer(raft), ticksUntilHealthy(raft))
+}
+
+/** Whether the node is a follower that cannot continue until a write or its state machine does. */
+export function isBlocked(raft: RaftState): boolean {
+  if (raft.role !== 'follower') return false
+  return isDiskStalled(raft) || raft.unappliedTicks >= raft.options.electionTicks
+}
+
+/** Whether the leader has nothing to send to a follower, or the follower may be blocked. */
+export function needsNoTicks(raft: RaftState, id: NodeId): boolean {
+  const peer = progressOf(raft, id)
+  if (peer === null || !peer.isHealthy) return true
+  return peer.state === 'replicate' && peer.matchIndex === raft.log.lastIndex
+}
+
+export function lacksFollower({ peers, options }: RaftState): boolean {
+  return peers.some((peer) => !peer.isHealthy || !isFollowing(peer, options))
+}
+
+/** Replaces the heartbeat replies while there are no ticks. */
+export function setResponsive(raft: RaftState, isResponsive: (id: NodeId) => boolean): void {
+  for (const peer of raft.peers)
+    if (isResponsive(peer.id)) peer.silentTicks = 0
+    else {
+      peer.silentTicks = Math.max(peer.silentTicks, 2 * raft.options.electionTicks)
+      peer.steadyTicks = 0
+      // The follower may have returned when the ticks resume, so it needs time to reply.
+      raft.electionElapsed = 0
+    }
 }
 
 /**
@@ -36,9 +66,14 @@ function isIdleLeader(raft: RaftState): boolean {
  * pause. Also releases the cached entries.
  */
 export function passIdleTime(raft: RaftState, now: number): void {
-  const elapsedMs = Math.max(0, now - raft.now)
-  raft.now += elapsedMs
-  for (const takeOver of raft.takeOvers.values())
-    takeOver.ticksAgo += Math.floor(elapsedMs / raft.options.tickMs)
+  const { options } = raft
+  const previous = raft.now
+  raft.now = Math.max(previous, now)
+  const ticks = Math.floor(raft.now / options.tickMs) - Math.floor(previous / options.tickMs)
+  tickTransferHistory(raft, ticks)
+  for (const peer of raft.peers)
+    if (isFollowing(peer, options)) peer.steadyTicks += ticks
+    else if (peer.silentTicks > 0) peer.silentTicks += ticks
+  if (raft.slowWrites > 0) raft.ticksSinceWrite += ticks
   raft.log.evict(raft.commitIndex, 0)
 }

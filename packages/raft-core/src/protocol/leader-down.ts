@@ -45,6 +45,16 @@ export function campaignEarly(raft: RaftState, peer: NodeId): void {
   if (isVoter(membership(raft), peer)) campaignByRank(raft)
 }
 
+/** Campaigns after a pause without a leader. The other members may be resuming at the same time. */
+export function seekLeader(raft: RaftState): void {
+  if (raft.leader === null && raft.options.preVote && !isLeaseGranted(raft)) campaignByRank(raft)
+}
+
+/** Resends a pre-vote request that a voter has missed because it was not running. */
+export function resendPreVote(raft: RaftState, peer: NodeId): void {
+  if (raft.role === 'pre-candidate' && isVoter(membership(raft), peer)) requestPreVote(raft, peer)
+}
+
 function campaignByRank(raft: RaftState): void {
   if (!mayCampaign(raft) || isDiskStalled(raft) || isApplyStalled(raft)) return
   raft.leaderDown = { term: raft.term, ticksLeft: raft.options.electionTicks }

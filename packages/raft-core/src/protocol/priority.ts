@@ -60,6 +60,18 @@ export function tickPriority(raft: RaftState): void {
   startTransfer(raft, successor.id)
 }
 
+/** Returns the time until the first probation ends, or Infinity if there is none. */
+export function ticksUntilTransfer(raft: RaftState): number {
+  let ticks = Infinity
+  for (const peer of raft.peers) {
+    const isPreferred =
+      peer.priority > ownPriority(raft) && membership(raft).voters.includes(peer.id)
+    if (isPreferred && isFollowing(peer, raft.options))
+      ticks = Math.min(ticks, probation(raft, peer) - peer.steadyTicks)
+  }
+  return ticks
+}
+
 /**
  * Returns whether the leader is ready to start a leadership transfer. No membership change may be
  * in progress, because the transfer would make that change fail with `OUTCOME_UNKNOWN`.
@@ -92,9 +104,9 @@ export function recordTransferAttempt(raft: RaftState, id: NodeId): void {
   raft.takeOvers.set(id, { count: (earlier?.count ?? 0) + 1, ticksAgo: 0 })
 }
 
-export function tickTransferHistory({ takeOvers, leader, options }: RaftState): void {
+export function tickTransferHistory({ takeOvers, leader, options }: RaftState, ticks = 1): void {
   for (const [id, takeOver] of takeOvers) {
-    takeOver.ticksAgo += 1
+    takeOver.ticksAgo += ticks
     const timeouts = id === leader ? SUCCESS_TIMEOUTS : HISTORY_TIMEOUTS
     if (takeOver.ticksAgo >= timeouts * options.electionTicks) takeOvers.delete(id)
   }

@@ -20,7 +20,7 @@ import { isRecentlyActive } from './check-quorum.ts'
 import { advanceCommitIndex, sendCommitIndex } from './commit.ts'
 import { type Effects, finishWrite, isUnsaved, takeEffects, takeFinalWrite } from './effects.ts'
 import { broadcastHeartbeat } from './heartbeat.ts'
-import { isIdle, passIdleTime } from './idle.ts'
+import { isIdle, passIdleTime, setResponsive } from './idle.ts'
 import {
   announceSnapshot,
   compactableIndex,
@@ -28,7 +28,7 @@ import {
   installSnapshot,
   wantsSnapshot,
 } from './install-snapshot.ts'
-import { campaignEarly, handlePeerDown } from './leader-down.ts'
+import { campaignEarly, handlePeerDown, resendPreVote, seekLeader } from './leader-down.ts'
 import { isLeaseGranted } from './lease.ts'
 import {
   changeMembership,
@@ -65,8 +65,8 @@ export type { ProtocolMessage } from './step.ts'
 let readState: (raft: Raft) => RaftState
 
 /**
- * Returns the internal state of a Raft instance, for tests and invariant checks. Callers must not
- * modify the state.
+ * Returns the internal state of a Raft instance, for tests, invariant checks and the queries of
+ * idle.ts. Callers must not modify the state.
  *
  * @internal
  */
@@ -119,6 +119,24 @@ export class Raft {
    */
   passIdleTime(now: number): void {
     passIdleTime(this.#raft, now)
+  }
+
+  /**
+   * Replaces the heartbeat replies while the caller has stopped the ticks of a leader.
+   *
+   * @internal
+   */
+  setResponsive(wouldReply: (id: NodeId) => boolean): void {
+    setResponsive(this.#raft, wouldReply)
+  }
+
+  /**
+   * Campaigns immediately if the node has no leader. Call it when the ticks resume.
+   *
+   * @internal
+   */
+  seekLeader(): void {
+    seekLeader(this.#raft)
   }
 
   /** Advances the logical clock by one tick. */
@@ -179,6 +197,7 @@ export class Raft {
     if (peer?.state === 'probe') peer.probing = false
     awaitInitialMember(this.#raft, id)
     this.probeInitialMembers()
+    resendPreVote(this.#raft, id)
     campaignEarly(this.#raft, id)
   }
 

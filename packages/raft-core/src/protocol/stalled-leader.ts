@@ -69,10 +69,15 @@ const SLOW_WRITE_TIMEOUTS = 10
 
 /** Counts how many ticks the current disk write has taken, or how many have passed since a slow one. */
 export function tickWrite(raft: RaftState): void {
-  const { effects, options } = raft
+  const { effects } = raft
   if (effects.writing !== null) effects.writing.ticks += 1
   else if (raft.slowWrites > 0) raft.ticksSinceWrite += 1
-  if (raft.ticksSinceWrite >= SLOW_WRITE_TIMEOUTS * options.electionTicks) raft.slowWrites = 0
+  if (ticksUntilHealthy(raft) <= 0) raft.slowWrites = 0
+}
+
+/** Returns the time until a slow write is forgotten, or Infinity if there was none. */
+export function ticksUntilHealthy({ slowWrites, ticksSinceWrite, options }: RaftState): number {
+  return slowWrites > 0 ? SLOW_WRITE_TIMEOUTS * options.electionTicks - ticksSinceWrite : Infinity
 }
 
 /**

@@ -25,3 +25,19 @@ test.each([
   pacer.close()
   expect(ran).toEqual(expected)
 })
+
+test('urgent tasks have slots of their own, and a slot is free once its group has paused', async () => {
+  const pacer = new Pacer(virtualTime(), 1)
+  const ran: string[] = []
+  const add = (name: string) => pacer.add(name, () => ran.push(name), name.startsWith('urgent'))
+  for (const name of ['first', 'second']) add(name)
+  await pass(1_000)
+  for (const name of ['urgent 1', 'urgent 2']) add(name)
+  await pass(1_000)
+  expect(ran).toEqual(['first', 'urgent 1'])
+  for (const name of ['first', 'urgent 1', 'urgent 2'])
+    await pass(100).then(() => pacer.release(name))
+  await pass(100)
+  pacer.close()
+  expect(ran).toEqual(['first', 'urgent 1', 'urgent 2', 'second'])
+})

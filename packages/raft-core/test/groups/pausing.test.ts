@@ -172,3 +172,36 @@ test('after a failure, idle groups wake at a limited rate, and a requested one g
   await pass(300)
   expect(ledByA()).toBe(0)
 })
+
+test('a paused leader reports whether each follower is active', async () => {
+  const { a, network, isPaused } = await startPaused()
+  const peers = () => a.node('room').status().peers
+  network.partition('c')
+  await pass(60_000)
+  expect(peers().map(({ active }) => active)).toEqual([true, false])
+  expect(peers()[1]?.silentTicks).toBeGreaterThan(590)
+  expect(isPaused([a])).toBe(true)
+  network.heal()
+  await until(() => peers().every(({ active }) => active))
+})
+
+test('followers with a long election timeout notice an unresponsive leader', async () => {
+  const { a, b, c, network, startGroup } = createCluster()
+  await startGroup('room', () => ({ electionTicks: 30 }))
+  await until(() => [a, b, c].every(({ node }) => node('room').status().isPaused))
+  network.partition('a')
+  await pass(2_500)
+  expect(b.node('room').status().leader).toBe('a')
+  await pass(2_500)
+  expect(b.node('room').status().leader).toMatch(/b|c/)
+})
+
+test('a group pauses immediately after background work, and later after a request', async () => {
+  const { a, b, c, isPaused } = await startPaused()
+  await a.close()
+  await pass(400)
+  expect([b.node('room').status().leader, isPaused([b, c])]).toEqual(['b', true])
+  await c.node('room').read()
+  await pass(800)
+  expect(isPaused([c])).toBe(false)
+})

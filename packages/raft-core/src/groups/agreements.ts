@@ -1,0 +1,90 @@
+/** The agreements to pause that a node has with the other members, and whether they still hold. */
+import type { GroupMember } from '../contracts/group-context.ts'
+import { quorumValue } from '../protocol/quorum.ts'
+import type { NodeId } from '../types.ts'
+import type { Route } from './links.ts'
+
+interface Agreement {
+  isConfirmed: boolean
+  /** The counters of the link's monitor when the agreement was made. */
+  readonly losses: number
+  readonly restarts: number
+}
+
+export class Agreements {
+  readonly #member: GroupMember
+  readonly #routes: ReadonlyMap<NodeId, Route>
+  /** On a leader, the followers that it has asked. On a paused follower, its leader. */
+  readonly #byRoute = new Map<Route, Agreement>()
+
+  constructor(member: GroupMember, routes: ReadonlyMap<NodeId, Route>) {
+    this.#member = member
+    this.#routes = routes
+  }
+
+  add(route: Route, { isConfirmed }: Pick<Agreement, 'isConfirmed'>): void {
+    const { losses, restarts } = route.link.monitor
+    this.#byRoute.set(route, { isConfirmed, losses, restarts })
+  }
+
+  confirm(route: Route): void {
+    const agreement = this.#byRoute.get(route)
+    if (agreement !== undefined) agreement.isConfirmed = true
+  }
+
+  delete(route: Route): boolean {
+    return this.#byRoute.delete(route)
+  }
+
+  /** Ends all agreements. `isDown` is true if the other process is lost, or has restarted since. */
+  clear(notify?: (route: Route, isDown: boolean) => void): void {
+    for (const [route, { restarts }] of this.#byRoute)
+      notify?.(route, this.isLost(route) || route.link.monitor.restarts !== restarts)
+    this.#byRoute.clear()
+  }
+
+  /** Whether the member is paused, and its `wake` record would arrive. */
+  holds(id: NodeId): boolean {
+    const route = this.#routes.get(id)
+    const agreement = route && this.#byRoute.get(route)
+    if (route === undefined || agreement?.isConfirmed !== true) return false
+    return agreement.losses === route.link.monitor.losses && !this.isLost(route)
+  }
+
+  /** Returns the followers that a leader needs an agreement with, and has none. */
+  awaited(): readonly Route[] {
+    const routes = this.#member.raft.peers.flatMap(({ id }) => this.#routes.get(id) ?? [])
+    const hasAgreed = ({ id }: Route): boolean => this.holds(id) && this.#member.mayPause(id)
+    return routes.filter((route) => !hasAgreed(route) && !this.isLost(route) && !isDeferred(route))
+  }
+
+  /** Whether the node and its leader, or a leader and its followers, can stay paused. */
+  areSufficient(): boolean {
+    const { id, leader } = this.#member.raft
+    if (leader !== id) return leader !== null && this.holds(leader)
+    return this.awaited().length === 0 && this.#isQuorum((voter) => this.holds(voter))
+  }
+
+  /** Whether enough members may be running to elect a leader. */
+  canElect(): boolean {
+    return this.#isQuorum((voter) => {
+      const route = this.#routes.get(voter)
+      return route === undefined || !(this.isLost(route) || (route.isAbsent && isDeferred(route)))
+    })
+  }
+
+  isLost({ link }: Route): boolean {
+    const { electionTicks, tickMs } = this.#member.options
+    return link.monitor.isLost(electionTicks * tickMs)
+  }
+
+  #isQuorum(counts: (voter: NodeId) => boolean): boolean {
+    const { id, membership } = this.#member.raft
+    return quorumValue(membership, (voter) => Number(voter === id || counts(voter))) > 0
+  }
+}
+
+/** A process forgets its promise when it restarts. */
+function isDeferred({ deferredAt, link }: Route): boolean {
+  return deferredAt === link.monitor.losses
+}
