@@ -18,13 +18,12 @@ export function awaitConvergence(deployment: Deployment): Promise<void> {
 }
 
 /**
- * Every group has a leader if a majority of its replicas are available, and none otherwise. If the
- * other processes are silent, the group also pauses without them.
+ * Every group has a leader if a majority of its replicas are available, and none otherwise. The
+ * available replicas then pause.
  */
 export function awaitFailover(
   deployment: Deployment,
   isAvailable: (host: Host, group: Group) => boolean,
-  areOthersSilent: boolean,
 ): Promise<void> {
   const checks = [...deployment.groups].map((group): Check => () => {
     const { name, members } = group
@@ -34,10 +33,41 @@ export function awaitFailover(
       .filter((host) => !hasQuorum || !available.includes(host))
       .find(({ replicas }) => replicas.get(name)?.node.status().role === 'leader')
     if (stale !== undefined) return `${stale.id} leads ${name} without a quorum`
-    if (!hasQuorum) return null
-    return checkLeader(group, available) ?? (areOthersSilent ? checkPaused(group, available) : null)
+    if (!hasQuorum) return checkAwake(group, available)
+    return checkLeader(group, available) ?? checkPaused(group, available)
   })
   return awaitAll(deployment, checks)
+}
+
+/** Every running replica has paused. */
+export function awaitPause(deployment: Deployment): Promise<void> {
+  const checks = [...deployment.groups].map((group) => () => checkAwake(group, group.members))
+  return awaitAll(deployment, checks)
+}
+
+/** Checks that no process has more than `limit` groups awake while `work` runs. */
+export async function withAwakeLimit(
+  deployment: Deployment,
+  limit: number,
+  work: () => Promise<void>,
+): Promise<void> {
+  const { world } = deployment
+  let isDone = false
+  const check = (): void => {
+    if (isDone) return
+    for (const { id, replicas } of deployment.hosts) {
+      const awake = [...replicas].filter(([, { node }]) => !node.status().isPaused)
+      if (awake.length > limit)
+        world.violated(
+          'groups wake at a limited rate',
+          `${id}: ${awake.map(([name]) => name).join()}`,
+        )
+    }
+    world.clock.after(world.timing.tickMs, check)
+  }
+  check()
+  await work()
+  isDone = true
 }
 
 async function awaitAll({ world }: Deployment, checks: readonly Check[]): Promise<void> {
@@ -65,6 +95,14 @@ function checkLeader({ name }: Group, hosts: readonly Host[]): string | null {
   return behind < 0 ? null : `${name} is behind on ${hosts[behind]?.id}`
 }
 
+function checkAwake({ name }: Group, hosts: readonly Host[]): string | null {
+  const awake = hosts.find(({ replicas }) => {
+    const status = replicas.get(name)?.node.status()
+    return status !== undefined && !status.isPaused
+  })
+  return awake === undefined ? null : `${name} is not paused on ${awake.id}`
+}
+
 function checkPaused({ name, members }: Group, hosts: readonly Host[]): string | null {
   const replicas = hosts.flatMap((host) => host.replicas.get(name) ?? [])
   const highest = Math.max(...replicas.map(({ priority }) => priority))
@@ -88,6 +126,7 @@ function checkData(host: Host, groups: readonly Group[]): string | null {
   if (extra !== undefined) return `${id} still has ${extra}`
   if (host.storedGroups > names.length) return `${id} still has records of a deleted replica`
   if (host.groupsWithFiles > names.length) return `${id} still has files of a deleted replica`
-  const { paused, failed } = running.status()
-  return paused === names.length && failed.length === 0 ? null : `the status of ${id} is outdated`
+  const { paused, failed, degraded, peers } = running.status()
+  const isHealthy = failed.length + degraded === 0 && peers.every(({ state }) => state === 'up')
+  return paused === names.length && isHealthy ? null : `the status of ${id} is outdated`
 }

@@ -21,7 +21,11 @@ export async function operateConcurrently(world: World): Promise<void> {
   const { random } = world
   // Without faults, every process responds in time, and no name may get a second group.
   const hasFaults = random.chance(0.75)
-  const deployment = new Deployment(world, random.whole(3, 5), { isHarsh: true, hasFaults })
+  const deployment = new Deployment(world, random.whole(3, 5), {
+    isHarsh: true,
+    hasFaults,
+    maxPacedGroups: random.pick([1, undefined]),
+  })
   const operators = new Operators(deployment)
   const histories = ['a', 'b', 'c'].map(
     (name) => new NameHistory(world, name, { mayDuplicate: hasFaults }),

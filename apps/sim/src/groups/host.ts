@@ -36,6 +36,8 @@ export interface Conditions {
   readonly isHarsh?: boolean
   /** Adds a partition to some membership changes. */
   readonly hasFaults?: boolean
+  /** The limit of each process's pacer. */
+  readonly maxPacedGroups?: number | undefined
 }
 
 /** What a replica has on disk. */
@@ -106,13 +108,16 @@ export class Host extends SimulatedHost<StartedGroupHost<Replica>, World> {
   readonly #histories = new Map<string, Map<string, History>>()
   readonly #onExit = new Set<() => void>()
   readonly #conditions: Conditions
+  readonly #handsOver: boolean
   #isRetired = false
+  #isClosed = false
   #allowsRollback = false
 
   constructor(world: World, id: string, conditions: Conditions) {
     super(world, `${id}:1`)
     this.#conditions = conditions
     this.id = id
+    this.#handsOver = world.random.chance(0.5)
   }
 
   /** The number of groups that have records in the shared storage. */
@@ -126,7 +131,7 @@ export class Host extends SimulatedHost<StartedGroupHost<Replica>, World> {
   }
 
   resume(): void {
-    if (this.isUp || this.hasDetectedRollback || this.#isRetired) return
+    if (this.isUp || this.hasDetectedRollback || this.#isRetired || this.#isClosed) return
     this.launch({
       main: async (process, ready) => {
         const host = await this.#startHost(process)
@@ -155,6 +160,14 @@ export class Host extends SimulatedHost<StartedGroupHost<Replica>, World> {
       await this.world.clock.sleep(1)
       if (this.running !== null) return
     }
+  }
+
+  /** Closes the host while `work` runs. */
+  async whileClosed(work: () => Promise<void>): Promise<void> {
+    this.#isClosed = true
+    await this.call('close', (host) => host.close())
+    await work()
+    this.#isClosed = false
   }
 
   /** Stops the host until `startFromCopy`. */
@@ -254,6 +267,7 @@ export class Host extends SimulatedHost<StartedGroupHost<Replica>, World> {
         openEngine(this.directory.table, device),
         this.directory.files.open(device),
       ),
+      maxPacedGroups: this.#conditions.maxPacedGroups,
       peers: this.peers,
       environment: process.environment,
       maxInflightBytes: random.pick([300, 5_000, 1 << 20]),
@@ -314,6 +328,7 @@ export class Host extends SimulatedHost<StartedGroupHost<Replica>, World> {
           return machine.apply(commands)
         },
       }),
+      handOver: this.#handsOver,
       tickMs,
       electionTicks: electionMs / tickMs,
       requestTimeoutTicks: 20,

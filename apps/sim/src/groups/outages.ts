@@ -2,7 +2,7 @@
  * Faults that hit paused groups. Most of them last until the groups have reacted, because the end of a
  * fault would wake a group that has missed its start.
  */
-import { awaitFailover } from './convergence.ts'
+import { awaitFailover, awaitPause } from './convergence.ts'
 import type { Deployment } from './deployment.ts'
 import { Group } from './group.ts'
 import type { Host } from './host.ts'
@@ -22,20 +22,44 @@ const INQUIRY_MS = 5_000
 const OUTAGES: Readonly<Record<string, (target: Target) => Promise<void>>> = {
   'a process is down': (target) => {
     target.host.crash()
-    return continueWithout(target, true)
+    return continueWithout(target)
+  },
+  'a process is closed': (target) => target.host.whileClosed(() => continueWithout(target)),
+  'no replica starts after a restart': async (target) => {
+    const { deployment, host } = target
+    for (const { name } of deployment.groups) host.failing.add(name)
+    await host.restart()
+    await awaitReplacement(target)
+  },
+  'a disk hangs': async ({ deployment, group, host }) => {
+    let release = (): void => {}
+    const released = new Promise<void>((resolve) => (release = resolve))
+    host.disk.beforeWrite = () => released
+    const others = group.members.filter((other) => other !== host)
+    await group.use((invariants) => invariants.checkProgress(others))
+    await awaitPause(deployment)
+    host.disk.beforeWrite = null
+    release()
+  },
+  'the processes restart one at a time': async ({ deployment }) => {
+    const { world, hosts } = deployment
+    for (const host of world.random.shuffle(hosts)) {
+      await host.restart()
+      await world.sleepTimeouts(world.random.exponential(2))
+    }
   },
   'a process is isolated': (target) => {
     isolate(target)
-    return continueWithout(target, true)
+    return continueWithout(target)
   },
   'a process cannot send': (target) => {
     const { world, hosts } = target.deployment
     for (const { address } of hosts) world.network.cut(target.host.address, address)
-    return continueWithout(target, false)
+    return continueWithout(target)
   },
   'a process cannot receive': (target) => {
     cutIncoming(target)
-    return continueWithout(target, false)
+    return continueWithout(target)
   },
   'the acknowledgements of a full window are lost': (target) => {
     const { deployment, group, host } = target
@@ -103,28 +127,25 @@ function cutIncoming({ deployment: { world, hosts }, host }: Target): void {
 }
 
 function awaitReplacement({ deployment }: Target): Promise<void> {
-  return awaitFailover(deployment, ({ failing }, { name }) => !failing.has(name), false)
+  return awaitFailover(deployment, ({ failing }, { name }) => !failing.has(name))
 }
 
 /** Makes a change that the process misses, and must learn of when it returns. */
-async function continueWithout(
-  { deployment, group, host }: Target,
-  isSilent: boolean,
-): Promise<void> {
+async function continueWithout({ deployment, group, host }: Target): Promise<void> {
   const { random, clock } = deployment.world
   const isAvailable = (other: Host): boolean => other !== host
   const others = random.shuffle(deployment.hosts.filter(isAvailable))
   const spare = others.find((other) => !group.members.includes(other))
   const create = (name: string): Promise<void> =>
     new Group(deployment, name, [host, ...others.slice(0, 2)]).create(others.slice(0, 2))
-  await awaitFailover(deployment, isAvailable, isSilent)
+  await awaitFailover(deployment, isAvailable)
   const change = random.pick(['write', 'move', 'create', 'delete', 'reuse'])
   if (change === 'create') await create(`${group.name}-${deployment.created}`)
   else if (change === 'delete' || change === 'reuse') {
     await group.delete(others)
     if (change === 'reuse' || deployment.groups.size === 0) await create(group.name)
-    else if (!isSilent) await clock.sleep(INQUIRY_MS)
+    else if (host.isUp) await clock.sleep(INQUIRY_MS)
   } else if (change === 'move' && spare !== undefined) await group.move(host, spare, others)
   else await group.use((invariants) => invariants.checkProgress(group.members.filter(isAvailable)))
-  await awaitFailover(deployment, isAvailable, isSilent)
+  await awaitFailover(deployment, isAvailable)
 }

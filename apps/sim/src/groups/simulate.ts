@@ -1,14 +1,16 @@
 import { World } from '../operator/world.ts'
 import type { Report } from '../report.ts'
-import { awaitConvergence } from './convergence.ts'
+import { awaitConvergence, withAwakeLimit } from './convergence.ts'
 import { Deployment } from './deployment.ts'
 import { operateConcurrently } from './emergencies.ts'
 import { Group } from './group.ts'
 import { emptyDirectory, type Host } from './host.ts'
 import { injectOutage } from './outages.ts'
 
-/** The intervals of a host are fixed, and assume an election timeout of about this length. */
-const TIMING = { tickMs: 100, electionMs: 500 }
+/** The intervals of a host are fixed, so some timeouts must exceed the second after which a peer is lost. */
+const ELECTION_MS = [500, 1_000, 1_500]
+/** The number of groups in a run that tests the pacer, which then admits only one. */
+const CROWD = 24
 const NAMES = ['a', 'ab', 'ü/节点']
 /** The mean interval between faults, in election timeouts. */
 const FAULT_TIMEOUTS = 3
@@ -24,18 +26,34 @@ export function simulateGroups(options: {
   readonly traceLines: number
 }): Promise<Report> {
   const { seed, traceLines } = options
-  const isOrderly = seed % 2 === 1
-  const electionMs = isOrderly ? TIMING.electionMs : 500 * (1 + (seed % 3))
-  const world = new World(seed, traceLines, {}, { ...TIMING, electionMs })
-  return world.run(isOrderly ? operate(world) : operateConcurrently(world), {
-    seed,
-    plan: world.plan,
+  const electionMs = ELECTION_MS[seed % ELECTION_MS.length] as number
+  const world = new World(seed, traceLines, {}, { tickMs: 100, electionMs })
+  const orderly = seed % 10 === 9 ? disturbCrowd : operate
+  const scenario = seed % 2 === 1 ? orderly : operateConcurrently
+  return world.run(scenario(world), { seed, plan: world.plan })
+}
+
+/** Lets outages hit more groups than the pacers admit. */
+async function disturbCrowd(world: World): Promise<void> {
+  const { random } = world
+  const deployment = new Deployment(world, random.pick([3, 4]), { maxPacedGroups: 1 })
+  const { hosts, groups } = deployment
+  for (let at = 0; at < CROWD; at++)
+    await new Group(deployment, `${at}`, random.shuffle(hosts).slice(0, 3)).create()
+  await awaitConvergence(deployment)
+  // Each pacer admits one urgent task in addition, and an outage sends requests to two groups.
+  await withAwakeLimit(deployment, 2 * hosts.length + 2, async () => {
+    await injectOutage(deployment)
+    await awaitConvergence(deployment)
   })
+  await Promise.all(Array.from(groups, (group) => group.use((invariants) => invariants.finish())))
 }
 
 async function operate(world: World): Promise<void> {
   const { random } = world
-  const deployment = new Deployment(world, random.pick([3, 4]))
+  const deployment = new Deployment(world, random.pick([3, 4]), {
+    maxPacedGroups: random.pick([1, undefined]),
+  })
   const { faults, groups, hosts } = deployment
   // To keep runs short, each has either many changes or many outages.
   const [changes, outages] = random.chance(0.5) ? [random.whole(1, 3), 1] : [0, 3]
