@@ -13,6 +13,7 @@ import {
 } from './etcd/bench.ts'
 import { benchBusyGroups } from './groups/busy.ts'
 import { benchIdleGroups } from './groups/idle.ts'
+import { benchRollingRestart } from './groups/rolling.ts'
 import { benchGrowingLog } from './growing-log.ts'
 import { benchInProcess } from './in-process.ts'
 import { benchLibraries } from './libraries.ts'
@@ -38,6 +39,7 @@ const BENCHES: Readonly<Record<string, Bench>> = {
   libraries: benchLibraries,
   'groups:busy': benchBusyGroups,
   'groups:idle': benchIdleGroups,
+  'groups:rolling': benchRollingRestart,
   adapters: benchAdapters,
   sqlite: benchSqlite,
   replica: benchReplica,

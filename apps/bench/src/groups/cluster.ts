@@ -5,7 +5,7 @@ import { setTimeout as sleep } from 'node:timers/promises'
 import { type MemberProcess, spawnMember } from '../member-process.ts'
 import { SECONDS } from './settings.ts'
 
-const POSITIONS = [0, 1, 2]
+export const POSITIONS: readonly number[] = [0, 1, 2]
 const POLL_MS = 25
 /** dragonboat needs time to complete a round of transfers before the next one. */
 const SPREAD_POLL_MS = 100
@@ -73,9 +73,12 @@ export class GroupCluster implements AsyncDisposable {
     this.#members.delete(position)
   }
 
-  /** Sends a request to every running process, and returns the responses by position. */
-  async request(line: string): Promise<readonly (readonly number[])[]> {
-    const responses = POSITIONS.map(async (position) => {
+  /** Sends a request to the running processes, and returns the responses by position. */
+  async request(
+    line: string,
+    positions: readonly number[] = POSITIONS,
+  ): Promise<readonly (readonly number[])[]> {
+    const responses = positions.map(async (position) => {
       const member = this.#members.get(position)
       if (member === undefined) return []
       member.writeLine(line)
@@ -95,6 +98,14 @@ export class GroupCluster implements AsyncDisposable {
   /** Waits until a running process leads each group. */
   async awaitLeaders(): Promise<void> {
     await this.#pollGroups('groups had a leader', POLL_MS, () => this.#countLed())
+  }
+
+  /** Waits until the status of every host allows the next restart. */
+  async awaitSettled(): Promise<void> {
+    await this.#pollGroups('groups had settled', POLL_MS, async () => {
+      const unsettled = await this.request('unsettled')
+      return this.#groups - unsettled.flat().reduce((total, count) => total + count, 0)
+    })
   }
 
   /** Waits until the preferred process leads each group. */
@@ -151,7 +162,7 @@ async function poll(
   count: () => Promise<number>,
 ): Promise<void> {
   const began = performance.now()
-  let best = { count: 0, seconds: 0 }
+  let best = { count: -Infinity, seconds: 0 }
   for (let current = await count(); current !== total; current = await count()) {
     const seconds = (performance.now() - began) / 1_000
     if (current > best.count) best = { count: current, seconds }

@@ -16,6 +16,13 @@
  * - `write GROUP`: the group, if this process is its preferred leader and has applied a new proposal.
  * - `propose SECONDS COUNT`: its throughput, with one proposal in flight in each of the first `COUNT`
  *   groups that it leads.
+ *
+ * These requests need a group host:
+ *
+ * - `load COUNT`: the failed writes and the longest write in milliseconds, since the previous `load`.
+ *   It then writes to each of the first `COUNT` groups twice per second, whether or not it leads them.
+ * - `unsettled`: the number of groups that are starting, leaderless, failed or degraded.
+ * - `close`: nothing, once the host has closed.
  */
 import { join } from 'node:path'
 import { createInterface } from 'node:readline'
@@ -31,24 +38,28 @@ import {
   type StateMachine,
   type Transport,
 } from '@coracle/raft-core'
-import { startGroupHost } from '@coracle/raft-core/groups'
+import { type StartedGroupHost, startGroupHost } from '@coracle/raft-core/groups'
 import { levelStorage, sharedLevelStorage } from '@coracle/storage-level'
 import { tcpTransport } from '@coracle/transport-tcp'
 
 interface Groups {
   create(): Promise<unknown>
   get(group: number): Promise<RaftNode | undefined>
+  readonly host?: StartedGroupHost<{ readonly node: StartedNode }>
 }
 
 const COMMAND = Buffer.alloc(256)
 const IDS = ['0', '1', '2']
 /** The number of groups that each host creates concurrently. */
 const CREATIONS_IN_FLIGHT = 16
+/** Shorter than the election timeout, so that an active group never pauses. */
+const WRITE_INTERVAL_MS = 500
 
 const [kind, count, location = '', id = '', ...addresses] = process.argv.slice(2)
 const allGroups = Array.from({ length: Number(count) }, (_, group) => group)
 /** The nodes that have started, by group. */
 const nodes = new Map<number, RaftNode>()
+let load = { failures: 0, longestMs: 0, stop: async (): Promise<unknown> => null }
 const groups = kind === 'host' ? await hostedGroups() : separateGroups()
 console.log('ready')
 for await (const line of createInterface(process.stdin))
@@ -64,7 +75,35 @@ async function respond(line: string): Promise<readonly number[]> {
   if (request === 'terms') return allGroups.map((group) => nodes.get(group)?.status().term ?? 0)
   if (request === 'write') return isPreferred(first) && (await write(first)) ? [first] : []
   if (request === 'propose') return [await rate(allGroups.slice(0, second).filter(isLeader), first)]
+  if (request === 'load') return await replaceLoad(first)
+  if (request === 'unsettled') return [countUnsettled()]
+  if (request === 'close') await groups.host?.close()
   return []
+}
+
+function countUnsettled(): number {
+  if (groups.host === undefined) return 0
+  const { starting, leaderless, failed, degraded } = groups.host.status()
+  return starting + leaderless.length + failed.length + degraded
+}
+
+async function replaceLoad(activeGroups: number): Promise<readonly number[]> {
+  await load.stop()
+  const { failures, longestMs } = load
+  const over = new AbortController()
+  const client = async (group: number): Promise<void> => {
+    await sleep((group * WRITE_INTERVAL_MS) / activeGroups)
+    while (!over.signal.aborted) {
+      const began = performance.now()
+      if (!(await write(group))) load.failures += 1
+      const elapsedMs = performance.now() - began
+      load.longestMs = Math.max(load.longestMs, elapsedMs)
+      await sleep(Math.max(0, WRITE_INTERVAL_MS - elapsedMs))
+    }
+  }
+  const clients = Promise.all(allGroups.slice(0, activeGroups).map(client))
+  load = { failures: 0, longestMs: 0, stop: () => (over.abort(), clients) }
+  return [failures, longestMs]
 }
 
 function exitWith(error: unknown): never {
@@ -132,6 +171,7 @@ async function hostedGroups(): Promise<Groups> {
     for (const group of remaining) while (!(await succeeds(create(group)))) await sleep(100)
   }
   return {
+    host,
     create: () => Promise.all(Array.from({ length: CREATIONS_IN_FLIGHT }, createRemaining)),
     get: async (group) => (await host.get(`${group}`))?.node,
   }
