@@ -14,6 +14,7 @@ import {
 import { benchBusyGroups } from './groups/busy.ts'
 import { benchIdleGroups } from './groups/idle.ts'
 import { benchRollingRestart } from './groups/rolling.ts'
+import { benchStoredGroups } from './groups/stored.ts'
 import { benchGrowingLog } from './growing-log.ts'
 import { benchInProcess } from './in-process.ts'
 import { benchLibraries } from './libraries.ts'
@@ -40,6 +41,7 @@ const BENCHES: Readonly<Record<string, Bench>> = {
   'groups:busy': benchBusyGroups,
   'groups:idle': benchIdleGroups,
   'groups:rolling': benchRollingRestart,
+  'groups:stored': benchStoredGroups,
   adapters: benchAdapters,
   sqlite: benchSqlite,
   replica: benchReplica,

@@ -30,6 +30,7 @@ export interface Catalog {
   readonly node: StartedNode<void>
   readonly state: CatalogState
   change(change: Change): Promise<unknown>
+  isInUse(): boolean
 }
 
 type Snapshot = { processes: [string, Process][]; rooms: [string, readonly string[]][] }
@@ -93,5 +94,11 @@ export async function startCatalog(
 ): Promise<Catalog> {
   const state = new CatalogState(onProcesses)
   const node = await startNode({ ...options, stateMachine: state })
-  return { node, state, change: (change) => node.propose(Buffer.from(JSON.stringify(change))) }
+  return {
+    node,
+    state,
+    change: (change) => node.propose(Buffer.from(JSON.stringify(change))),
+    // Its log tells this process about the others, so it must run after every restart.
+    isInUse: () => true,
+  }
 }

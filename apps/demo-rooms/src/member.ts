@@ -19,7 +19,7 @@ await using rooms = await Rooms.start({
   self: { id, address: `${HOST}:${raftPort}` },
   initial: peers,
   isFirstStart,
-  maxRooms: 1_000,
+  maxRooms: 100_000,
   transport: TRANSPORTS[config.transport]({ id, cluster: 'demo-rooms', listen }),
   disk,
 })

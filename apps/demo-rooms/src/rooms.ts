@@ -15,6 +15,10 @@ import { type Room, startRoom } from './room.ts'
 /** The name of the catalog's group, which no room may have. */
 export const CATALOG = '\0catalog'
 
+/** An idle room leaves memory after this time, and its next request loads it again. */
+const UNLOAD_AFTER_MS = 60_000
+const MAX_LOADED_ROOMS = 1_000
+
 export interface RoomsOptions extends Pick<GroupHostOptions<Room>, 'transport' | 'disk'> {
   readonly self: Peer
   /** The initial processes. Each room has this many members. */
@@ -54,6 +58,8 @@ export class Rooms implements AsyncDisposable {
       transport,
       disk,
       peers: [...processes.values()],
+      unloadAfterMs: UNLOAD_AFTER_MS,
+      maxLoadedGroups: MAX_LOADED_ROOMS,
       start: (group, name) =>
         name === CATALOG
           ? startCatalog({ ...group, ...nodeOptions }, updatePeers)

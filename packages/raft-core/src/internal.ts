@@ -11,6 +11,7 @@ export { capDelay, runAfter } from './environment.ts'
 export { AbortScope, nextTurn, sleep, unlessAborted } from './waiting.ts'
 
 // Running or imitating a node
+export type { UnloadContext } from './contracts/group-context.ts'
 export { recognizeCopies } from './copies.ts'
 export { checkResults, withEntries } from './node/applier.ts'
 export { checkStateMachine, checkWaiting } from './node/arguments.ts'

@@ -56,13 +56,13 @@ describe.each([
   ['with files', startOnFiles],
 ])('a store %s', (_, startStore) => {
   /** Starts a process for each letter, and creates a group on a, b and c. */
-  async function startProcesses(ids: string) {
+  async function startProcesses(ids: string, unloadAfterMs?: number) {
     const directory = await mkdtemp(join(tmpdir(), 'group-host-'))
     onTestFinished(() => rm(directory, { recursive: true }))
     const ports = await freePorts(ids.length)
     const peers = ids.split('').map((id, i) => ({ id, address: `127.0.0.1:${ports[i]}` }))
     const hosts = new Map<string, GroupHost<Store>>()
-    const stateOf = (id: string): string => join(directory, `${id}-state`)
+    const stateOf = (id: string, name = NAME): string => join(directory, `${id}-${name}`)
     for (const [i, { id }] of peers.entries()) {
       const disk = sharedLevelStorage({ location: join(directory, id), fsync: false })
       const listen = { host: '127.0.0.1', port: ports[i]! }
@@ -70,8 +70,9 @@ describe.each([
         transport: tcpTransport({ id, cluster: 'test', listen }),
         disk,
         peers,
-        start: (options) => startStore({ ...options, ...REAL_TICKS }, stateOf(id)),
-        deleteState: () => rm(stateOf(id), { recursive: true, force: true }),
+        unloadAfterMs,
+        start: (options, name) => startStore({ ...options, ...REAL_TICKS }, stateOf(id, name)),
+        deleteState: (name) => rm(stateOf(id, name), { recursive: true, force: true }),
       })
       onTestFinished(() => host.close().then(disk.close))
       hosts.set(id, host)
@@ -104,6 +105,36 @@ describe.each([
     const { pairs } = await use('d', (kv) => kv.range({ prefix: '' }))
     expect(pairs.map(({ text }) => text)).toEqual(['kept', 'kept too', ''])
     expect(await use('d', async (kv) => kv.node.status().membership.voters)).toEqual(['a', 'd'])
+  })
+
+  test('is unloaded when idle, but not while it has a watch, a mirror or a lease', async () => {
+    const { at, use } = await startProcesses('abc', 1_000)
+    // A group that is created later would be unloaded later.
+    let witnesses = 0
+    async function expectLoaded(expected: string): Promise<void> {
+      await (await at('a').create(`${witnesses++}`, ['a', 'b', 'c'])).kv.get('key')
+      const isLoaded = (id: string): boolean => at(id).status().unloaded === witnesses
+      const isUnloaded = (id: string): boolean => at(id).status().unloaded === witnesses + 1
+      await eventually(async () => {
+        expect(['a', 'b', 'c'].every((id) => isLoaded(id) || isUnloaded(id))).toBe(true)
+        expect(['a', 'b', 'c'].filter(isLoaded).join('')).toBe(expected)
+      })
+    }
+    const watch = await use('b', async (kv) => kv.watch('key'))
+    const event = watch.next()
+    const mirror = await use('c', (kv) => kv.mirror({ prefix: '' }))
+    await expectLoaded('bc')
+    const { id } = await use('a', (kv) => kv.leases.grant(600))
+    await use('a', (kv) => kv.put('key', 'value'))
+    expect((await event).value?.pair.text).toBe('value')
+    await Promise.all([watch.return?.(), mirror.close()])
+    await expectLoaded('abc')
+    const old = await use('a', async (kv) => (await kv.leases.revoke(id), kv))
+    await expectLoaded('')
+
+    await expect(old.put('key', 'lost')).rejects.toThrow('Call get again')
+    expect(() => old.watch('key')).toThrow('Call get again')
+    expect(await use('c', (kv) => kv.get('key'))).toMatchObject({ text: 'value' })
   })
 
   test('is restored under its own name, and its revisions do not repeat', async () => {

@@ -108,6 +108,13 @@ export class GroupCluster implements AsyncDisposable {
     })
   }
 
+  /** Waits until every process has unloaded every group. Only a stall ends the wait. */
+  async awaitUnloaded(): Promise<void> {
+    const count = async (): Promise<number> => Math.min(...(await this.request('unloaded')).flat())
+    const what = 'groups were unloaded'
+    await poll({ what, total: this.#groups, intervalMs: 1_000, limitSeconds: Infinity }, count)
+  }
+
   /** Waits until the preferred process leads each group. */
   async spreadLeaders(): Promise<void> {
     await this.#pollGroups('groups had their preferred leader', SPREAD_POLL_MS, async () => {
@@ -156,9 +163,16 @@ export class GroupCluster implements AsyncDisposable {
   }
 }
 
+interface Goal {
+  readonly what: string
+  readonly total: number
+  readonly intervalMs: number
+  readonly limitSeconds?: number
+}
+
 /** Waits until `count` returns the total. Gives up at the time limit, or once it stops increasing. */
 async function poll(
-  { what, total, intervalMs }: { what: string; total: number; intervalMs: number },
+  { what, total, intervalMs, limitSeconds = SECONDS.limit }: Goal,
   count: () => Promise<number>,
 ): Promise<void> {
   const began = performance.now()
@@ -166,7 +180,7 @@ async function poll(
   for (let current = await count(); current !== total; current = await count()) {
     const seconds = (performance.now() - began) / 1_000
     if (current > best.count) best = { count: current, seconds }
-    if (seconds > SECONDS.limit || seconds - best.seconds > SECONDS.stall)
+    if (seconds > limitSeconds || seconds - best.seconds > SECONDS.stall)
       throw new TimeLimitError(`${current} of ${total} ${what} after ${Math.round(seconds)} s`)
     await sleep(intervalMs)
   }

@@ -1,7 +1,7 @@
 /**
  * One of three processes that run many Raft groups:
  *
- *     groups-member.js host|separate GROUPS DIRECTORY POSITION ADDRESS...
+ *     groups-member.js host|unloading|separate GROUPS DIRECTORY POSITION ADDRESS...
  *
  * There are three addresses in total for a group host, and three per group for separate adapters.
  * The preferred leader of a group is the process at position `group % 3`. The process prints a line
@@ -23,6 +23,9 @@
  *   It then writes to each of the first `COUNT` groups twice per second, whether or not it leads them.
  * - `unsettled`: the number of groups that are starting, leaderless, failed or degraded.
  * - `close`: nothing, once the host has closed.
+ * - `unloaded`: the number of unloaded groups.
+ * - `heap`: the bytes in use after a garbage collection, which needs `--expose-gc`.
+ * - `scan SECONDS`: its throughput, if it writes once to each group that prefers it.
  */
 import { join } from 'node:path'
 import { createInterface } from 'node:readline'
@@ -50,8 +53,8 @@ interface Groups {
 
 const COMMAND = Buffer.alloc(256)
 const IDS = ['0', '1', '2']
-/** The number of groups that each host creates concurrently. */
-const CREATIONS_IN_FLIGHT = 16
+/** The number of groups that each host creates or loads concurrently. */
+const CALLS_IN_FLIGHT = 16
 /** Shorter than the election timeout, so that an active group never pauses. */
 const WRITE_INTERVAL_MS = 500
 
@@ -60,7 +63,7 @@ const allGroups = Array.from({ length: Number(count) }, (_, group) => group)
 /** The nodes that have started, by group. */
 const nodes = new Map<number, RaftNode>()
 let load = { failures: 0, longestMs: 0, stop: async (): Promise<unknown> => null }
-const groups = kind === 'host' ? await hostedGroups() : separateGroups()
+const groups = kind === 'separate' ? separateGroups() : await hostedGroups()
 console.log('ready')
 for await (const line of createInterface(process.stdin))
   console.log(JSON.stringify(await respond(line)))
@@ -77,8 +80,31 @@ async function respond(line: string): Promise<readonly number[]> {
   if (request === 'propose') return [await rate(allGroups.slice(0, second).filter(isLeader), first)]
   if (request === 'load') return await replaceLoad(first)
   if (request === 'unsettled') return [countUnsettled()]
+  if (request === 'unloaded') return [groups.host?.status().unloaded ?? 0]
+  if (request === 'heap') return [heapBytes()]
+  if (request === 'scan') return [await scan(first)]
   if (request === 'close') await groups.host?.close()
   return []
+}
+
+function heapBytes(): number {
+  globalThis.gc?.()
+  const { heapUsed, arrayBuffers } = process.memoryUsage()
+  return heapUsed + arrayBuffers
+}
+
+async function scan(seconds: number): Promise<number> {
+  const began = performance.now()
+  const remaining = allGroups.filter(isPreferred).values()
+  let written = 0
+  const client = async (): Promise<void> => {
+    for (const group of remaining) {
+      if (await write(group)) written += 1
+      if (performance.now() - began > seconds * 1_000) return
+    }
+  }
+  await Promise.all(Array.from({ length: CALLS_IN_FLIGHT }, client))
+  return (written * 1_000) / (performance.now() - began)
 }
 
 function countUnsettled(): number {
@@ -161,6 +187,7 @@ async function hostedGroups(): Promise<Groups> {
     transport: transportOf(0),
     disk: sharedLevelStorage({ location }),
     peers: peersOf(0),
+    unloadAfterMs: kind === 'unloading' ? 1_000 : undefined,
     start: async (options, name) => ({ node: await startGroup(Number(name), options) }),
   })
   const remaining = allGroups.filter(isPreferred).values()
@@ -172,7 +199,7 @@ async function hostedGroups(): Promise<Groups> {
   }
   return {
     host,
-    create: () => Promise.all(Array.from({ length: CREATIONS_IN_FLIGHT }, createRemaining)),
+    create: () => Promise.all(Array.from({ length: CALLS_IN_FLIGHT }, createRemaining)),
     get: async (group) => (await host.get(`${group}`))?.node,
   }
 }
@@ -198,6 +225,7 @@ async function startGroup(
   const leaderPriority = isPreferred(group) ? 2 : 1
   const node = await startNode({ ...options, stateMachine: noOpMachine(), leaderPriority })
   nodes.set(group, node)
+  node.stopped.then(() => nodes.delete(group), exitWith)
   return node
 }
 

@@ -2,6 +2,7 @@
 
 export const SYSTEM_NAMES = {
   coracle: 'Coracle',
+  unloading: 'Coracle with unloading',
   separate: 'separate adapters',
   dragonboat: 'dragonboat',
   quiesce: 'dragonboat with Quiesce',

@@ -17,6 +17,7 @@ export async function subjects(
 ): Promise<Record<string, Subject>> {
   const commands = {
     coracle: { program: process.execPath, args: [MEMBER, 'host'] },
+    unloading: { program: process.execPath, args: ['--expose-gc', MEMBER, 'unloading'] },
     separate: { program: process.execPath, args: [MEMBER, 'separate'] },
     dragonboat: { program: goProgram, args: ['dragonboat-groups'] },
     quiesce: { program: goProgram, args: ['dragonboat-quiescent-groups'] },

@@ -10,9 +10,7 @@ type Check = () => string | null
 export function awaitConvergence(deployment: Deployment): Promise<void> {
   const { groups, hosts } = deployment
   return awaitAll(deployment, [
-    ...[...groups].map(
-      (group) => () => checkLeader(group, group.members) ?? checkPaused(group, group.members),
-    ),
+    ...[...groups].map((group) => () => checkSettled(group, group.members)),
     ...hosts.map((host) => () => checkData(host, [...groups])),
   ])
 }
@@ -34,7 +32,7 @@ export function awaitFailover(
       .find(({ replicas }) => replicas.get(name)?.node.status().role === 'leader')
     if (stale !== undefined) return `${stale.id} leads ${name} without a quorum`
     if (!hasQuorum) return checkAwake(group, available)
-    return checkLeader(group, available) ?? checkPaused(group, available)
+    return checkSettled(group, available)
   })
   return awaitAll(deployment, checks)
 }
@@ -85,6 +83,27 @@ async function awaitAll({ world }: Deployment, checks: readonly Check[]): Promis
   await world.eventually('the groups have converged without requests', isReached, RECOVERY_TIMEOUTS)
 }
 
+function checkSettled(group: Group, hosts: readonly Host[]): string | null {
+  // Without a loaded leader, the group need not have any, and no transfer takes place.
+  if (hosts.some(({ mayUnload }) => mayUnload))
+    return checkStored(group, hosts) ?? checkAwake(group, hosts)
+  return checkLeader(group, hosts) ?? checkPaused(group, hosts)
+}
+
+/** The replicas have applied the same log, whether or not they are loaded. */
+function checkStored({ name, members }: Group, hosts: readonly Host[]): string | null {
+  const lastIndex = Math.max(...hosts.map((host) => host.statusOf(name)?.lastIndex ?? 0))
+  for (const host of hosts) {
+    const status = host.statusOf(name)
+    if (status?.appliedIndex !== lastIndex) return `${name} is behind on ${host.id}`
+    if (status.membership.peers.length !== members.length)
+      return `${name} has other members on ${host.id}`
+    const isLed = hosts.some((other) => other.statusOf(name)?.id === status.leader)
+    if (host.replicas.has(name) && !isLed) return `${name} has no leader on ${host.id}`
+  }
+  return null
+}
+
 function checkLeader({ name }: Group, hosts: readonly Host[]): string | null {
   const statuses = hosts.map(({ replicas }) => replicas.get(name)?.node.status())
   const leader = statuses.find((status) => status?.role === 'leader')
@@ -126,7 +145,7 @@ function checkData(host: Host, groups: readonly Group[]): string | null {
   if (extra !== undefined) return `${id} still has ${extra}`
   if (host.storedGroups > names.length) return `${id} still has records of a deleted replica`
   if (host.groupsWithFiles > names.length) return `${id} still has files of a deleted replica`
-  const { paused, failed, degraded, peers } = running.status()
+  const { paused, unloaded, failed, degraded, peers } = running.status()
   const isHealthy = failed.length + degraded === 0 && peers.every(({ state }) => state === 'up')
-  return paused === names.length && isHealthy ? null : `the status of ${id} is outdated`
+  return paused + unloaded === names.length && isHealthy ? null : `the status of ${id} is outdated`
 }

@@ -25,6 +25,7 @@ export async function operateConcurrently(world: World): Promise<void> {
     isHarsh: true,
     hasFaults,
     maxPacedGroups: random.pick([1, undefined]),
+    mayUnload: random.chance(0.5),
   })
   const operators = new Operators(deployment)
   const histories = ['a', 'b', 'c'].map(
@@ -90,13 +91,14 @@ function writesOn(hosts: readonly Host[]): readonly number[] {
 
 /** A replica whose removal is committed may be deleted at any time, so it preserves no write. */
 function forgetRemovedReplicas(hosts: readonly Host[]): void {
-  for (const [name, { node }] of hosts.flatMap(({ replicas }) => [...replicas])) {
-    const { membership, membershipIndex, commitIndex } = node.status()
-    if (membershipIndex > commitIndex) continue
-    for (const { replicas, stored } of hosts)
-      if (membership.removed.some(({ id }) => id === replicas.get(name)?.node.status().id))
-        stored.get(name)?.writes.clear()
-  }
+  for (const witness of hosts)
+    for (const name of witness.stored.keys()) {
+      const status = witness.statusOf(name)
+      if (status === undefined || status.membershipIndex > status.commitIndex) continue
+      for (const host of hosts)
+        if (status.membership.removed.some(({ id }) => id === host.statusOf(name)?.id))
+          host.stored.get(name)?.writes.clear()
+    }
 }
 
 /** Loses processes permanently. The operators try to recover before and after they update `peers`. */
@@ -157,10 +159,8 @@ async function converge(run: Run, { mayRecover }: { readonly mayRecover: boolean
     if (latest !== null && mayRecover && ++checks % 100 === 0)
       for (const history of histories)
         for (const host of hosts)
-          if (host.running?.status().leaderless.includes(history.name)) {
-            const isEmpty = hosts.every(
-              ({ replicas }) => !replicas.get(history.name)?.node.status().lastIndex,
-            )
+          if (await isLeaderless(host, history.name)) {
+            const isEmpty = hosts.every((each) => !each.statusOf(history.name)?.lastIndex)
             await operators[isEmpty ? 'delete' : 'recover'](history, host)
           }
     return latest === null
@@ -168,11 +168,38 @@ async function converge(run: Run, { mayRecover }: { readonly mayRecover: boolean
   await world.eventually('every stored replica serves', isReached, 2 * RECOVERY_TIMEOUTS)
 }
 
+/** An unloaded group shows that it has lost its majority only once it is requested. */
+async function isLeaderless(host: Host, name: string): Promise<boolean> {
+  if (host.mayUnload) await host.call('get', (running) => running.get(name))
+  return host.running?.status().leaderless.includes(name) === true
+}
+
+/** Every stored replica has the same log as a majority of its voters, and as all other members. */
+function findStoredProblem(hosts: readonly Host[], host: Host, name: string): string | null {
+  const own = host.statusOf(name)
+  if (own === undefined) return `${name} does not run on ${host.id}`
+  const clusterOn = ({ replicas, stored }: Host): ClusterId | undefined =>
+    (replicas.get(name)?.lineage() ?? stored.get(name)?.lineage)?.cluster
+  if (clusterOn(host) === undefined && hosts.some((each) => clusterOn(each) !== undefined))
+    return null
+  if (host.replicas.has(name) && own.leader === null) return `${name} has no leader on ${host.id}`
+  const group = hosts.flatMap(
+    (each) => (clusterOn(each) === clusterOn(host) && each.statusOf(name)) || [],
+  )
+  if (group.some(({ lastIndex }) => lastIndex !== own.appliedIndex))
+    return `${name} is behind on ${host.id}`
+  const { voters, peers } = own.membership
+  if (!peers.some(({ id }) => id === own.id)) return `${own.id} is an orphan`
+  const present = voters.filter((voter) => group.some(({ id }) => id === voter))
+  return 2 * present.length > voters.length ? null : `${name} has no majority on ${host.id}`
+}
+
 function findProblem(hosts: readonly Host[], host: Host, name: string): string | null {
   const { id, running, stored, replicas } = host
   if (running === null) return `${id} is down`
   if (running.status().rollback?.groups.includes(name)) return `${id} still rebuilds ${name}`
   if (!stored.has(name) && !running.list().includes(name)) return null
+  if (host.mayUnload) return findStoredProblem(hosts, host, name)
   const replica = replicas.get(name)
   if (replica === undefined) return `${name} does not run on ${id}`
   const cluster = replica.lineage()?.cluster
@@ -195,9 +222,11 @@ async function checkName(
 ): Promise<void> {
   const { name } = history
   const states = new Map<ClusterId, readonly number[]>()
-  for (const { id, replicas } of hosts) {
-    const replica = replicas.get(name)
-    const cluster = replica?.lineage()?.cluster
+  for (const host of hosts) {
+    const { id } = host
+    using held = await host.call('hold', (running) => running.hold(name))
+    const replica = held?.group
+    const cluster = (replica?.lineage() ?? host.stored.get(name)?.lineage)?.cluster
     const writes = cluster === undefined ? null : await replica?.machine.read(replica.node)
     if (replica === undefined || cluster === undefined || !writes) continue
     if (String(states.get(cluster) ?? writes) !== String(writes))

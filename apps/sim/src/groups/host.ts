@@ -1,6 +1,7 @@
 import { inspect } from 'node:util'
 import {
   type ClusterId,
+  type NodeStatus,
   type Peer,
   RaftError,
   type StartedNode,
@@ -36,6 +37,8 @@ export interface Conditions {
   readonly isHarsh?: boolean
   /** Adds a partition to some membership changes. */
   readonly hasFaults?: boolean
+  /** Lets most starts of a host unload idle replicas. */
+  readonly mayUnload?: boolean
   /** The limit of each process's pacer. */
   readonly maxPacedGroups?: number | undefined
 }
@@ -44,6 +47,8 @@ export interface Conditions {
 interface Stored {
   readonly createdAtMs: number
   lineage: Lineage | undefined
+  /** The node's status when it last stopped. */
+  finalStatus?: NodeStatus
   /** The commands that it has applied. */
   readonly writes: Set<number>
 }
@@ -76,6 +81,14 @@ export const RECOVERY_TIMEOUTS = 200
 
 /** Makes a snapshot consist of several chunks. */
 const STATE_BYTES = 4_500
+const UNLOADING = [
+  { unloadAfterMs: 1_000 },
+  { unloadAfterMs: 1_000 },
+  { unloadAfterMs: 4_000 },
+  { unloadAfterMs: 2_000, maxLoadedGroups: 2 },
+  { maxLoadedGroups: 2 },
+  {},
+]
 const INJECTED = 'an injected failure'
 /** The last one is correct if an initial member starts late, and a partition hides the leader. */
 const EXPECTED_WARNING = new RegExp(
@@ -128,6 +141,20 @@ export class Host extends SimulatedHost<StartedGroupHost<Replica>, World> {
   /** The number of groups that have snapshot files. */
   get groupsWithFiles(): number {
     return new Set(this.directory.files.names.map((name) => name.split('-')[1])).size
+  }
+
+  get mayUnload(): boolean {
+    return this.#conditions.mayUnload === true
+  }
+
+  /** The status of a running replica, or the final status of an unloaded one. */
+  statusOf(name: string): NodeStatus | undefined {
+    const running = this.replicas.get(name)?.node.status()
+    if (running !== undefined || !this.mayUnload || !this.running?.list().includes(name))
+      return running
+    const { starting, failed } = this.running.status()
+    const isUnloaded = starting === 0 && failed.every((failure) => failure.name !== name)
+    return isUnloaded ? this.stored.get(name)?.finalStatus : undefined
   }
 
   resume(): void {
@@ -268,6 +295,7 @@ export class Host extends SimulatedHost<StartedGroupHost<Replica>, World> {
         this.directory.files.open(device),
       ),
       maxPacedGroups: this.#conditions.maxPacedGroups,
+      ...(this.#conditions.mayUnload && random.pick(UNLOADING)),
       peers: this.peers,
       environment: process.environment,
       maxInflightBytes: random.pick([300, 5_000, 1 << 20]),
@@ -349,6 +377,8 @@ export class Host extends SimulatedHost<StartedGroupHost<Replica>, World> {
     const noteStop = (cause: Error | null): void => {
       world.record('group: stop', `${label}: ${String(cause)}`)
       replicas.delete(name)
+      stored.finalStatus = node.status()
+      lineage()
       // The host is about to delete this data, so it cannot save a write after a disaster.
       if (cause instanceof RaftError && cause.code === 'REMOVED') stored.writes.clear()
     }

@@ -84,7 +84,7 @@ const OUTAGES: Readonly<Record<string, (target: Target) => Promise<void>>> = {
     const { deployment, group, host } = target
     const { random, network, clock } = deployment.world
     // After a read, only the `wake` record has told the followers to expect heartbeats.
-    if (random.chance(0.4)) await group.use((invariants) => invariants.read(host))
+    if (host.mayUnload || random.chance(0.4)) await group.use((invariants) => invariants.read(host))
     isolate(target)
     host.failing.add(group.name)
     await host.replicas.get(group.name)?.node.close()
@@ -108,7 +108,7 @@ export async function injectOutage(deployment: Deployment): Promise<void> {
   const leaders = group.members.filter(
     ({ replicas }) => replicas.get(group.name)?.node.status().role === 'leader',
   )
-  const host = random.pick(random.chance(0.8) ? leaders : group.members)
+  const host = random.pick(leaders.length > 0 && random.chance(0.8) ? leaders : group.members)
   const [name, outage] = random.pick(Object.entries(OUTAGES))
   world.record(`fault: ${name}`, `${group.name} on ${host.id}`)
   await outage({ deployment, group, host })

@@ -36,7 +36,10 @@ export function simulateGroups(options: {
 /** Lets outages hit more groups than the pacers admit. */
 async function disturbCrowd(world: World): Promise<void> {
   const { random } = world
-  const deployment = new Deployment(world, random.pick([3, 4]), { maxPacedGroups: 1 })
+  const deployment = new Deployment(world, random.pick([3, 4]), {
+    maxPacedGroups: 1,
+    mayUnload: random.chance(0.3),
+  })
   const { hosts, groups } = deployment
   for (let at = 0; at < CROWD; at++)
     await new Group(deployment, `${at}`, random.shuffle(hosts).slice(0, 3)).create()
@@ -53,6 +56,7 @@ async function operate(world: World): Promise<void> {
   const { random } = world
   const deployment = new Deployment(world, random.pick([3, 4]), {
     maxPacedGroups: random.pick([1, undefined]),
+    mayUnload: random.chance(0.5),
   })
   const { faults, groups, hosts } = deployment
   // To keep runs short, each has either many changes or many outages.
@@ -63,6 +67,7 @@ async function operate(world: World): Promise<void> {
   }, FAULT_TIMEOUTS)
   await awaitConvergence(deployment)
   for (let left = outages; left > 0; left--) {
+    if (hosts[0]?.mayUnload) await world.clock.sleep(random.next() * 6_000)
     if (left === 1 && random.chance(0.3)) await loseDirectory(deployment)
     else await injectOutage(deployment)
     await awaitConvergence(deployment)

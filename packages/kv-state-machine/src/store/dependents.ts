@@ -12,9 +12,14 @@ export class Dependents {
     dependent.signal.addEventListener('abort', () => this.#running.delete(dependent))
   }
 
-  /** `cause` is null if the store was closed. */
-  stop(cause: Error | null): void {
-    this.stopped =
+  get isActive(): boolean {
+    return this.#running.size > 0
+  }
+
+  /** `cause` is null if the store was closed. `unloaded` is set if its group host has closed it. */
+  stop(cause: Error | null, unloaded: RaftError | null): void {
+    this.stopped = unloaded
+    this.stopped ??=
       cause === null
         ? new RaftError('STOPPED', 'the store is closed')
         : new RaftError('STOPPED', `the node has stopped: ${cause.message}`, { cause })

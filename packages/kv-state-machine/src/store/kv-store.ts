@@ -110,7 +110,9 @@ async function startOnNode(options: KvStoreOptions): Promise<StartedKvStore> {
     throw error
   }
   warnOfReusedRevisions(node, parts.stateMachine, guardCallback(warn, warnOfFailure('onWarning')))
-  return { node, ...createStore({ ...parts, ...timingOf(resolved), node, maxPendingWrites }, node) }
+  const unloading = options.transport.raftGroup?.unloading
+  const store = { ...parts, ...timingOf(resolved), node, maxPendingWrites, unloading }
+  return { node, ...createStore(store, node) }
 }
 
 async function startOnMember<Member extends KvClusterMember>(

@@ -1,6 +1,7 @@
 /** Implements the methods of a store on a running node. */
 import type { Environment, RaftNode } from '@coracle/raft-core'
 import { checkInteger } from '@coracle/raft-core/checks'
+import type { UnloadContext } from '@coracle/raft-core/internal'
 import type { KvResult } from '../commands/types.ts'
 import type { KvStateMachine } from '../machine/contract.ts'
 import type { CooperativeKvStateMachine } from '../machine/cooperative-state-machine.ts'
@@ -37,6 +38,8 @@ export interface StoreParts {
   readonly maxPendingWrites: number
   readonly electionTimeoutMs: number
   readonly requestTimeoutMs: number
+  /** Set if a group host may unload the store. */
+  readonly unloading?: UnloadContext | undefined
 }
 
 type StoreApi = Omit<StartedKvStore, 'node'>
@@ -52,11 +55,16 @@ export function createStore(parts: StoreParts, owner: AsyncDisposable): StoreApi
   const maintenance = startMaintenance(parts)
 
   const stop = (cause: Error | null): void => {
-    dependents.stop(cause)
+    const unloaded = parts.unloading?.error ?? null
+    dependents.stop(cause, unloaded)
     for (const task of maintenance) task[Symbol.dispose]()
-    watches.close(cause === null ? null : dependents.stopped)
+    watches.close((cause ?? unloaded) === null ? null : dependents.stopped)
   }
   node.stopped.then(stop, stop)
+  // Any member may have to expire a lease.
+  parts.unloading?.users.push(
+    () => watches.isActive || dependents.isActive || stateMachine.leases().length > 0,
+  )
   const close = async (): Promise<void> => await owner[Symbol.asyncDispose]()
 
   const range: StartedKvStore['range'] = async (keys, options = NO_OPTIONS) => {

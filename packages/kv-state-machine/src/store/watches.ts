@@ -47,6 +47,10 @@ export class Watches {
     this.#environment = environment
   }
 
+  get isActive(): boolean {
+    return this.#consumers.size > 0
+  }
+
   open(request: Request, signal: AbortSignal | undefined): AsyncIterableIterator<KvEvent> {
     const consumer = createConsumer(signal)
     return iterate(consumer, this.#events(request, consumer))

@@ -1,14 +1,24 @@
 /** The internal contract between a node and the shared transport that carries its group. */
+import type { RaftError } from '../errors.ts'
 import type { ClusterId, LogIndex, Membership, NodeId, Term } from '../types.ts'
 import type { StoredSnapshot } from './storage.ts'
 
 /** @internal */
 export interface GroupContext {
   readonly name: string
+  /** Set if the group's host unloads idle replicas. */
+  unloading?: UnloadContext
   /** Queues for the right to send a snapshot to `to`. The groups of a process send one at a time. */
   queueTransfer(to: NodeId, request: TransferRequest): TransferSlot
   /** Called once, before the node starts the transport. */
   attach(member: GroupMember): ActivityListener
+}
+
+export interface UnloadContext {
+  /** The host keeps the replica loaded while any of these functions returns true. */
+  readonly users: (() => boolean)[]
+  /** The error for later calls, once the replica is unloaded. */
+  error: RaftError | null
 }
 
 export interface TransferRequest {
@@ -31,6 +41,7 @@ export interface GroupMember {
     readonly leader: NodeId | null
     readonly lastIndex: LogIndex
     readonly commitIndex: LogIndex
+    readonly appliedIndex: LogIndex
     readonly clusterId: ClusterId | null
     readonly membership: Membership
     readonly membershipIndex: LogIndex
@@ -49,13 +60,15 @@ export interface GroupMember {
   lacksFollower(): boolean
   /** The time after which a paused node has work to do even if nothing happens, or Infinity. */
   ticksUntilWork(): number
-  /** Tells a paused leader which followers would reply to heartbeats. */
+  /** Reports to a paused leader which followers would reply to heartbeats. */
   setResponsive(isResponsive: (follower: NodeId) => boolean): void
   /** Campaigns without waiting for the election timeout, unless the node has a leader. */
   seekLeader(): void
   stopTimers(): void
   startTimers(): void
   readSnapshot(): Promise<StoredSnapshot | null>
+  /** Rejects all later requests, and begins to close the node without a leadership transfer. */
+  close(): Promise<void>
   /** Stops the node immediately, so that its `stopped` and its watches report `cause`. */
   stop(cause: Error): void
 }

@@ -27,9 +27,11 @@ export class Agreements {
     this.#byRoute.set(route, { isConfirmed, losses, restarts })
   }
 
-  confirm(route: Route): void {
+  /** Returns false if there is no agreement. */
+  setConfirmed(route: Route, isConfirmed: boolean): boolean {
     const agreement = this.#byRoute.get(route)
-    if (agreement !== undefined) agreement.isConfirmed = true
+    if (agreement !== undefined) agreement.isConfirmed = isConfirmed
+    return agreement !== undefined
   }
 
   delete(route: Route): boolean {

@@ -54,6 +54,7 @@ const NEEDS = new Map<number, Need>([
   [Kind.wanted, 'now'],
   [Kind.message, 'soon'],
   [Kind.hello, 'soon'],
+  [Kind.wake, 'soon'],
   [Kind.inquire, 'later'],
 ])
 const REPORT_INTERVAL_MS = 1_000
@@ -142,8 +143,11 @@ export class Dispatcher implements TransportHandlers {
 
   #receive(record: GroupRecord, from: NodeId, link: Link | undefined): void {
     const { kind, group, body } = record
-    if (kind === Kind.mark)
-      return link?.outbox.sendControl(encodeRecord(Kind.echo, '', new Reader(body).u64()))
+    if (kind === Kind.mark) {
+      const bytes = new Reader(body).u64()
+      if (bytes === 0 && this.#shared.isClosing) return
+      return link?.outbox.sendControl(encodeRecord(Kind.echo, '', bytes))
+    }
     if (kind === Kind.echo) {
       if (link?.monitor.noteReply()) checkPaused(link)
       return link?.outbox.acknowledge(new Reader(body).u64())
@@ -173,6 +177,7 @@ export class Dispatcher implements TransportHandlers {
       handlers.onDown?.(from)
     } else if (kind === Kind.hello || kind === Kind.present) {
       if (kind === Kind.hello) reply(link, record, Kind.present)
+      if (kind === Kind.hello && route !== undefined) receiver.pausing?.noteStart(route)
       handlers.onUp?.(from)
     } else if (route !== undefined) receiver.pausing?.handleRecord(route, kind, body)
   }

@@ -31,6 +31,8 @@ export interface SharedState {
   /** The groups that have started and are not closed. */
   readonly running: Map<string, GroupTransport>
   readonly id: NodeId
+  /** A closing process ignores heartbeats, so that its groups fail over even if closing them hangs. */
+  isClosing: boolean
   start(): Promise<void>
   /** Called after `running` has changed. */
   onGroupsChanged(): void

@@ -43,12 +43,16 @@ export class Pacer {
     this.#environment.schedule(() => this.#runTasks())
   }
 
+  has(group: string): boolean {
+    return this.#urgent.has(group) || this.#background.has(group)
+  }
+
   cancel(group: string): void {
     this.#urgent.delete(group)
     this.#background.delete(group)
   }
 
-  /** Records that a group has paused, has stopped, or serves requests. */
+  /** Records that a group has paused or stopped. */
   release(group: string): void {
     this.#active.delete(group)
   }

@@ -48,6 +48,11 @@ export class Pausing implements ActivityListener {
   #quietAt = { term: 0, index: 0, leader: null as NodeId | null }
   /** True from a request until the next pause. */
   #isRequested = false
+  /**
+   * True if that request has woken the node or was forwarded. Other requests may be background work, such
+   * as the first read of a new leader.
+   */
+  #expectsRequests = false
   /** The members that have received `wanted` since the last tick. */
   readonly #urged = new Set<Route>()
   /** True if the node must wake even if its agreements hold. */
@@ -60,7 +65,10 @@ export class Pausing implements ActivityListener {
     this.#agreements = new Agreements(parts.member, parts.routes)
   }
 
-  /** Lets a paused node stop without waking its group. Call it if the process is exiting (rule 3). */
+  /**
+   * Lets a paused node stop without waking its group. Call it if the process is exiting (rule 3), or if
+   * the host starts the node again at the next message.
+   */
   allowLeaving(): void {
     this.#mayLeave = true
   }
@@ -68,8 +76,8 @@ export class Pausing implements ActivityListener {
   // The node reports the following events.
 
   noteRequest(): void {
-    if (!this.#isRequested) this.#parts.pacer.release(this.#parts.name)
     this.#isRequested = true
+    this.#expectsRequests ||= this.isPaused
     this.#resume()
   }
 
@@ -87,7 +95,7 @@ export class Pausing implements ActivityListener {
     if (this.isPaused && this.#mayLeave) {
       this.hasLeft = true
       this.#agreements.clear()
-      // Without responsive followers, a leader does not hand over.
+      // Without responsive followers, a leader does not transfer its leadership.
       this.#reportFollowers()
     }
     this.#wake()
@@ -97,16 +105,26 @@ export class Pausing implements ActivityListener {
 
   /** Called before the node receives a message. */
   noteMessage({ type, from }: Message): void {
-    if (type === 'propose' || type === 'read-index') return this.noteRequest()
-    if (!this.isPaused || type.endsWith('-reply')) return
+    if (type === 'propose' || type === 'read-index') {
+      this.#expectsRequests = true
+      return this.noteRequest()
+    }
     const { id, leader } = this.#parts.member.raft
     const route = this.#parts.routes.get(from)
+    // The leader was unloaded and has started again, so its followers need not wait for a timeout.
+    if (type === 'pre-vote' && from === leader) route?.handlers.onDown?.(from)
+    if (!this.isPaused || type.endsWith('-reply')) return
     // The leader sends `wake` when it needs this node's timers.
     if (type !== 'pre-vote') return from === leader ? undefined : this.#wakeFor(route)
     if (leader === null) return this.wakeSoon(true)
+    if (leader === id && route !== undefined) return this.noteStart(route)
     // A follower that cannot reach a healthy leader must not keep the group awake.
-    if (leader !== id && (leader === from || !this.#agreements.areSufficient()))
-      this.#wakeFor(route)
+    if (leader === from || !this.#agreements.areSufficient()) this.#wakeFor(route)
+  }
+
+  /** Called if another member is awake. It may have left without telling this node, and started again. */
+  noteStart(route: Route): void {
+    if (this.#agreements.setConfirmed(route, false)) this.checkMembers(true)
   }
 
   handleRecord(route: Route, kind: number, body: Uint8Array): void {
@@ -198,8 +216,7 @@ export class Pausing implements ActivityListener {
     const { id, leader, term, lastIndex } = member.raft
     const { electionTicks } = member.options
     if (this.#quietTicks++ === 0) this.#quietAt = { term, index: lastIndex, leader }
-    // Another request is likely to follow.
-    if (this.#isRequested && this.#quietTicks < electionTicks) return
+    if (this.#expectsRequests && this.#quietTicks < electionTicks) return
     if (leader === id) return this.#askFollowers()
     if (leader !== null || !isHosted) return
     const hasTried = this.#quietTicks > CAMPAIGN_TIMEOUTS * electionTicks
@@ -242,7 +259,7 @@ export class Pausing implements ActivityListener {
   #countFollower(route: Route, body: Uint8Array): void {
     const { id, leader } = this.#parts.member.raft
     if (leader !== id || !this.#matches(body, false)) return
-    this.#agreements.confirm(route)
+    this.#agreements.setConfirmed(route, true)
     if (this.#agreements.areSufficient()) this.#pause()
   }
 
@@ -257,7 +274,7 @@ export class Pausing implements ActivityListener {
     if (this.isPaused) return
     const { name, pacer, member } = this.#parts
     this.isPaused = true
-    this.#isRequested = false
+    this.#isRequested = this.#expectsRequests = false
     this.#urged.clear()
     member.stopTimers()
     pacer.release(name)

@@ -18,6 +18,8 @@ export class PeerMonitor {
   restarts = 0
   /** Increases whenever a `wake` record from the peer may have been lost, including restarts. */
   losses = 0
+  /** Increases whenever the peer has restarted, or replies again after it was lost. */
+  returns = 0
   /** The numbers of `wake` records. */
   wakesSent = 0
   wakesReceived = 0
@@ -60,6 +62,7 @@ export class PeerMonitor {
     const hasReturned = this.#wasLost
     this.#silentBeats = 0
     this.#wasLost = false
+    if (hasReturned) this.returns += 1
     return hasReturned
   }
 
@@ -70,6 +73,7 @@ export class PeerMonitor {
     const previous = this.#peerSession
     this.#peerSession = trailer?.session ?? null
     if (previous === null || previous === this.#peerSession) return false
+    this.returns += 1
     this.restarts += 1
     this.losses += 1
     this.wakesReceived = 0

@@ -198,6 +198,7 @@ export function share(
     links,
     pacer,
     running,
+    isClosing: false,
     start,
     onGroupsChanged: updateHeartbeats,
   }

@@ -9,7 +9,10 @@ import type { GroupHostOptions, HostedGroup } from './contract.ts'
 export interface HostContext<Group extends HostedGroup> {
   /** The id of this process. */
   readonly id: NodeId
-  readonly options: Pick<GroupHostOptions<Group>, 'start' | 'deleteState'>
+  readonly options: Pick<
+    GroupHostOptions<Group>,
+    'start' | 'deleteState' | 'unloadAfterMs' | 'maxLoadedGroups'
+  >
   readonly nodeOptions: SharedTransport['nodeOptions']
   readonly shared: SharedState
   readonly disk: GroupDisk
@@ -20,10 +23,16 @@ export interface HostContext<Group extends HostedGroup> {
   readonly allowRollback: boolean
   /** The processes that have not connected since a start with `allowRollback`. */
   readonly awaitedPeers: () => readonly NodeId[]
+  /** Undefined unless the host unloads replicas. Records with another value do not count as unloaded. */
+  readonly unloadEpoch: number | undefined
   self(): Peer
   peers(): readonly Peer[]
   /** Runs background work for a group. A failure becomes a warning. */
   readonly spawn: (name: string, work: Promise<unknown>) => void
+  /** Called when a replica begins to start, and when it has stopped. */
+  onRun(name: string, isStarted: boolean): void
+  /** Keeps a replica loaded until the result is disposed. */
+  hold(name: string): Disposable
   /** Warns of a group's failure, and checks whether the whole directory has failed. */
   onFailure(message: string): void
   readonly onRollback: (evidence: string) => void

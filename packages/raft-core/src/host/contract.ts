@@ -13,6 +13,11 @@ export interface HostedGroup {
   readonly node: StartedNode
   /** Closes the node, and whatever else `start` has opened. Default: closes the node. */
   close?(): Promise<void>
+  /**
+   * Return true to keep the host from unloading this replica, for example while its state has timers. Such
+   * a replica also starts again after a restart. A key-value store needs no such method.
+   */
+  isInUse?(): boolean
 }
 
 /** The options for `startNode` or `startKvStore`, except for the state machine. */
@@ -46,6 +51,17 @@ export interface GroupHostOptions<Group extends HostedGroup> extends Pick<
    * `status().rollback.awaitedPeers` is empty. Default false.
    */
   readonly allowRollback?: boolean | undefined
+  /**
+   * Unloads a replica that has been paused, and not requested with `get`, for this many milliseconds. It
+   * then stays on disk, also after a restart, until it is needed. At least 1,000. Default: never.
+   */
+  readonly unloadAfterMs?: number | undefined
+  /**
+   * Unloads the least recently used paused replicas while more than this many are loaded. A call that would
+   * load another waits for up to ten seconds, and then rejects with `UNAVAILABLE`. Loads for other members
+   * and for background work do not wait, and can exceed the limit. Default: no limit.
+   */
+  readonly maxLoadedGroups?: number | undefined
   /**
    * Lowers the pacer's limit, so that a simulation with few groups reaches it.
    *
@@ -120,6 +136,11 @@ export interface GroupHostStatus {
    * leader also counts a member that has not started, has failed, is catching up, or has a stalled disk.
    */
   readonly degraded?: number
+  /**
+   * The number of groups that are only on disk. They count only here and in `groups`, so corruption in
+   * their data is not found until they are loaded.
+   */
+  readonly unloaded?: number
   /** The other processes in `peers`. */
   readonly peers?: readonly HostPeerStatus[]
   /** The running groups that know no leader. */
@@ -163,9 +184,9 @@ export interface GroupHost<Group extends HostedGroup> extends AsyncDisposable, C
   create(name: string, members: readonly NodeId[], options?: Waiting): Promise<Group>
 
   /**
-   * Returns a group, and starts it immediately if it is waiting to start. Resolves with undefined if this
+   * Returns a group, and starts it immediately if it is unloaded or waiting to start. Resolves with undefined if this
    * process has no replica. Rejects with `UNAVAILABLE` while the group has failed. Call this method for
-   * each request, because a restarted group is a new object.
+   * each request, because a restarted or reloaded group is a new object.
    */
   get(name: string, options?: Waiting): Promise<Group | undefined>
 
@@ -235,6 +256,12 @@ export interface GroupHost<Group extends HostedGroup> extends AsyncDisposable, C
   close(): Promise<void>
 }
 
+/** The result of `hold`. Release it with `using`, or by calling `release`. */
+export interface HeldGroup<Group extends HostedGroup> extends Disposable {
+  readonly group: Group
+  release(): void
+}
+
 /** The result of `startGroupHost`. */
 export interface StartedGroupHost<Group extends HostedGroup> extends GroupHost<Group> {
   /**
@@ -246,6 +273,12 @@ export interface StartedGroupHost<Group extends HostedGroup> extends GroupHost<G
    */
   describe(name: string, options?: Waiting): Promise<GroupDescription | undefined>
 
+  /**
+   * Like `get`, but keeps the replica loaded until the result is disposed. The replica can still fail, move
+   * or be deleted in the meantime.
+   */
+  hold(name: string, options?: Waiting): Promise<HeldGroup<Group> | undefined>
+
   /** Reports the state of all groups and peers, without contacting other processes. */
-  status(): GroupHostStatus & Required<Pick<GroupHostStatus, 'degraded' | 'peers'>>
+  status(): GroupHostStatus & Required<Pick<GroupHostStatus, 'degraded' | 'unloaded' | 'peers'>>
 }

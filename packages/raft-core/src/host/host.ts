@@ -1,5 +1,12 @@
 import { guardCallback, warnOfFailure } from '../callbacks.ts'
-import { checkFunction, checkMethods, checkObject, checkOptional, wrongType } from '../checks.ts'
+import {
+  checkFunction,
+  checkInteger,
+  checkMethods,
+  checkObject,
+  checkOptional,
+  wrongType,
+} from '../checks.ts'
 import type { CatalogEntry, GroupDisk } from '../contracts/group-catalog.ts'
 import { StorageError } from '../contracts/storage-error.ts'
 import { RaftError } from '../errors.ts'
@@ -30,11 +37,13 @@ import { describeGroup } from './describe.ts'
 import { Maintenance } from './maintenance.ts'
 import type { Operation } from './operation.ts'
 import { Moves } from './moves.ts'
+import { PositionCheck } from './position-check.ts'
 import { recoverGroup } from './recover.ts'
 import { Replicas } from './replicas.ts'
 import { Requests } from './requests.ts'
 import { checkProcess, RollbackCheck } from './rollback-check.ts'
 import { statusOf } from './status.ts'
+import { Unloading } from './unloading.ts'
 
 /** The interval at which the host looks for replicas without a leader, and saves its peers' marks. */
 const CHECK_MS = 1_000
@@ -47,6 +56,8 @@ const OPTIONS = [
   'deleteState',
   'onWarning',
   'allowRollback',
+  'unloadAfterMs',
+  'maxLoadedGroups',
   'maxPacedGroups',
   'id',
   'maxQueuedBytes',
@@ -80,7 +91,9 @@ export async function startGroupHost<Group extends HostedGroup>(
     onWarning: 'function',
     allowRollback: 'boolean',
   })
-  const { disk, allowRollback = false } = options
+  const { disk, allowRollback = false, unloadAfterMs, maxLoadedGroups } = options
+  if (unloadAfterMs !== undefined) checkInteger('unloadAfterMs', unloadAfterMs, CHECK_MS)
+  if (maxLoadedGroups !== undefined) checkInteger('maxLoadedGroups', maxLoadedGroups, 1)
   const catalog = disk?.catalog
   if (catalog === undefined) throw wrongType('disk', 'the result of sharedLevelStorage', disk)
   const warn = guardCallback(options.onWarning ?? emitWarning, warnOfFailure('onWarning'))
@@ -117,6 +130,7 @@ export async function startGroupHost<Group extends HostedGroup>(
     id,
     random: environment.random(),
     allowRollback,
+    mayUnload: (unloadAfterMs ?? maxLoadedGroups) !== undefined,
   })
   const onError = (name: string, error: unknown): void => {
     // The next save stops the host if the whole directory has failed.
@@ -135,11 +149,14 @@ export async function startGroupHost<Group extends HostedGroup>(
     warn,
     allowRollback,
     awaitedPeers: () => peers.flatMap((peer) => (rollbacks.isSettled(peer.id) ? [] : peer.id)),
+    unloadEpoch: rollbacks.unloadEpoch,
     self: () => self,
     peers: () => peers,
     spawn(name, work) {
       work.catch((error: unknown) => onError(name, error))
     },
+    onRun: (name, isRunning) => (isRunning ? unloading.noteStart(name) : unloading.noteStop(name)),
+    hold: (name) => unloading.hold(name),
     onFailure(message) {
       warn(message)
       rollbacks.isChanged = true
@@ -155,17 +172,23 @@ export async function startGroupHost<Group extends HostedGroup>(
       exchange: (name, report) => replicas.accept(name, report).then(() => replicas.reportOn(name)),
       move: (name, request) => moves.serve(name, request),
       setMembers: (name, request) => moves.serve(name, request),
+      positions: async (_, names) => names.map((name) => replicas.positionOf(name)),
     },
     onError,
   )
   const replicas = new Replicas(context, requests, stored.groups)
   const moves = new Moves(context, replicas, requests)
-  const maintenance = new Maintenance(context, replicas, moves)
+  const unloading: Unloading<Group> = new Unloading(context, replicas)
+  const checks = [
+    new Maintenance(context, replicas, moves),
+    new PositionCheck(context, replicas, requests),
+    unloading,
+  ]
 
   let isStarted = false
   let saving: Promise<unknown> | null = null
   const stopChecks = environment.every(CHECK_MS, () => {
-    if (isStarted) maintenance.check()
+    if (isStarted) for (const each of checks) each.check()
     if (rollbacks.isChanged) saving ??= rollbacks.save().then(() => (saving = null), stop)
   })
 
@@ -244,20 +267,41 @@ export async function startGroupHost<Group extends HostedGroup>(
     }
   }
 
+  /** Runs a call that returns a loaded group. */
+  async function load<Value>(
+    { name, signal: aborted }: Operation<Group>,
+    work: () => Promise<Value>,
+  ): Promise<Value> {
+    if (context.unloadEpoch === undefined) return await work()
+    using _ = await unloading.admit(name, aborted)
+    return await work().finally(() => unloading.noteRequest(name))
+  }
+
+  async function get(operation: Operation<Group>): Promise<Group | undefined> {
+    if (!replicas.has(operation.name)) return undefined
+    return await load(operation, async () => await replicas.get(operation.name)?.get())
+  }
+
   return {
     id,
     create: (name, members, waiting = {}) =>
       run(name, waiting, (operation) => {
         if (!membersFrom(members).includes(id))
           throw new RangeError(`members must list distinct processes, including this one (${id})`)
-        return createGroup(
-          operation,
-          members.map((member) => findProcess([self, ...peers], member)),
-        )
+        const founders = members.map((member) => findProcess([self, ...peers], member))
+        return load(operation, () => createGroup(operation, founders))
       }),
-    get: (name, waiting) =>
-      run(name, optionsFrom(waiting), async () => await replicas.get(name)?.get()),
-    list: () => [...replicas.values()].flatMap((replica) => (replica.isLive ? replica.name : [])),
+    get: (name, waiting) => run(name, optionsFrom(waiting), get),
+    async hold(name, waiting = {}) {
+      const group = await run(name, waiting, get)
+      if (group === undefined) return undefined
+      const release = unloading.hold(name)[Symbol.dispose]
+      return { group, release, [Symbol.dispose]: release }
+    },
+    list: () => [
+      ...[...replicas.values()].flatMap((replica) => (replica.isLive ? replica.name : [])),
+      ...replicas.unloaded.keys(),
+    ],
     move: (name, move, how = {}) =>
       run(name, how, (operation) => moves.request(operation, moveFrom(move), identityFrom(how))),
     delete: (name, how) =>
@@ -271,6 +315,7 @@ export async function startGroupHost<Group extends HostedGroup>(
       checkWaiting(waiting)
       using scope = new AbortScope(signal, waiting.signal)
       try {
+        using _ = await unloading.admit(name, scope.signal)
         yield* backUpGroup({ context, replicas, name, signal: scope.signal })
       } catch (error) {
         throw withGroup(name, error)
@@ -284,14 +329,14 @@ export async function startGroupHost<Group extends HostedGroup>(
       return await run(name, how, (operation) => {
         checkNames(how, ['firstCommands', 'signal'])
         checkOptional(how, { firstCommands: 'function' })
-        return restoreGroup(operation, chunks, how)
+        return load(operation, () => restoreGroup(operation, chunks, how))
       }).finally(() => closeIterator(chunks))
     },
     recover: (name, how = {}) =>
       run(name, how, (operation) => {
         checkNames(how, ['firstCommands', 'openState', 'signal'])
         checkOptional(how, { firstCommands: 'function', openState: 'function' })
-        return recoverGroup(operation, how)
+        return load(operation, () => recoverGroup(operation, how))
       }),
     setPeers(changed) {
       peers = processesFrom(changed)

@@ -11,6 +11,7 @@ export type {
   GroupHostStatus,
   GroupOptions,
   GroupSelection,
+  HeldGroup,
   HostedGroup,
   HostPeerStatus,
   Move,

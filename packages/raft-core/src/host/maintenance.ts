@@ -42,7 +42,7 @@ export class Maintenance<Group extends HostedGroup> {
     const lost = this.#context.peers().filter(({ id }) => shared.links.get(id)?.monitor.isLost())
     const hasPeerReturned = lost.length < this.#lostPeers
     this.#lostPeers = lost.length
-    // Otherwise, the first replicas would be due again before the last ones have had their turn.
+    // Otherwise, the first replicas would be due again before the last ones have polled.
     const maxInterval = Math.max(MAX_POLL_INTERVAL, this.#replicas.size / MAX_POLLS_PER_CHECK)
     let polls = 0
     for (const replica of this.#replicas.values()) {
@@ -55,7 +55,7 @@ export class Maintenance<Group extends HostedGroup> {
       const isLeaderless = isLive && (isStopped || member?.raft.leader === null)
       if (!isLeaderless && !hasPendingWork(record)) {
         this.#schedules.delete(replica)
-        this.#replicas.forgetIfEnded(replica)
+        this.#replicas.forgetIfUnused(replica)
         continue
       }
       const first = record.isRolledBack || record.rebuild ? 1 : FIRST_POLL

@@ -144,6 +144,7 @@ export class Moves<Group extends HostedGroup> {
   }
 
   async #move(name: string, { from, to, members, group }: MoveRequest): Promise<void> {
+    using _ = this.#context.hold(name)
     const replica = this.#replicas.get(name)
     const node = (await replica?.get())?.node
     const view = replica?.view

@@ -32,6 +32,8 @@ export interface GroupRecord {
   readonly rebuild?: { readonly identity: string; readonly move: Move } | undefined
   /** True if the group was created without a host, so that its members may have no marks of each other. */
   readonly predatesHost?: boolean | undefined
+  /** Set while the replica is unloaded, to the host's `unloadEpoch`. `identity` is then exact. */
+  readonly unloadedIn?: number | undefined
   /** The latest group from which a replica was removed, and which may still exist elsewhere. */
   readonly left?: View | undefined
   /** The latest groups of this name that were deleted. */
@@ -57,6 +59,10 @@ export function recordOf({ record, hasStorage }: CatalogEntry): GroupRecord {
 /** Whether the host must work on this name although it has no data. */
 export function hasPendingWork({ deleted, rebuild }: GroupRecord): boolean {
   return rebuild !== undefined || deleted.some(({ isPending }) => isPending)
+}
+
+export function isUnloaded({ state, unloadedIn }: GroupRecord, epoch: number | undefined): boolean {
+  return state === 'live' && unloadedIn !== undefined && unloadedIn === epoch
 }
 
 export function isDeletedIn({ deleted }: GroupRecord, group: View): boolean {

@@ -14,7 +14,7 @@ import type { GroupOptions, HostedGroup, Move } from './contract.ts'
 import { leaderPriorityOf } from './leader-priority.ts'
 import { effectError } from './effects.ts'
 import { ancestorsAfter, drawIdentity, initialIdentity } from './identity.ts'
-import { asCreated, asRemoved, type GroupRecord } from './records.ts'
+import { asCreated, asRemoved, type GroupRecord, hasPendingWork, isUnloaded } from './records.ts'
 import type { ReplicaState, Report } from './reports.ts'
 import { readStoredView } from './stored-view.ts'
 import { type View, viewOf } from './view.ts'
@@ -23,6 +23,9 @@ const MIN_RETRY_MS = 1_000
 const MAX_RETRY_MS = 60_000
 const ROLLED_BACK =
   'this replica is an old copy. The host rebuilds the group once all processes in peers respond'
+
+const UNLOADED =
+  'the call had no effect, because the host has unloaded this replica. Call get again'
 
 interface Run<Group> {
   readonly transport: GroupTransport
@@ -79,9 +82,13 @@ export class Replica<Group extends HostedGroup> {
     return this.#run?.transport.pausing?.isPaused ?? false
   }
 
-  /** Whether the replica is starting, running or stopping. */
+  /** Whether the replica is starting or running. */
   get isStarted(): boolean {
-    return this.#run !== null
+    return this.#run?.stopping.signal.aborted === false
+  }
+
+  get isUnloaded(): boolean {
+    return isUnloaded(this.record, this.#context.unloadEpoch)
   }
 
   /** Null unless the node is running. */
@@ -175,7 +182,7 @@ export class Replica<Group extends HostedGroup> {
 
   /** Updates `view` from the storage of a replica that is neither running nor starting. */
   async readLog(): Promise<void> {
-    if (!this.isLive || this.#run !== null || this.#log !== undefined) return
+    if (!this.isLive || this.#run !== null || this.#log !== undefined || this.isUnloaded) return
     const { view, log } = await readStoredView(this.#openStorage(), this.id, this.view)
     this.#view = view
     this.#log = log
@@ -266,6 +273,8 @@ export class Replica<Group extends HostedGroup> {
     this.#cancelRetry = null
     const transport = new GroupTransport(this.name, shared, this.record.generation)
     transport.admits = (message) => this.#admits(message, transport.member)
+    if (this.#context.unloadEpoch !== undefined)
+      transport.raftGroup.unloading = { users: [], error: null }
     this.#log = undefined
     const stopping = new AbortController()
     const storage = this.#openStorage()
@@ -285,6 +294,7 @@ export class Replica<Group extends HostedGroup> {
     // The host reports the failure itself, so a caller need not.
     started.catch(() => {})
     this.#run = { transport, stopping, started, ended }
+    this.#context.onRun(this.name, true)
   }
 
   /** Covers a lost event, after which a replica without a leader would wait for this one. */
@@ -296,10 +306,10 @@ export class Replica<Group extends HostedGroup> {
 
   /** Starts a stored replica, or completes an interrupted deletion, unless a retry is scheduled. */
   resume(): void {
-    if (this.#run !== null || this.#cancelRetry !== null) return
+    if (this.isStarted || this.#cancelRetry !== null) return
     const resuming = this.change(async () => {
       if (this.isLive && this.#cancelRetry === null)
-        await this.settleRecovery().then(() => this.start())
+        await this.settleRecovery().then(() => this.#load())
       else if (!this.isLive && this.hasStorage) await this.discard(asRemoved(this.record))
     })
     this.#context.spawn(this.name, resuming)
@@ -313,7 +323,7 @@ export class Replica<Group extends HostedGroup> {
       if (!this.isLive) return undefined
       if (this.#run === null && this.failure !== null) throw this.failure
       if (this.record.isRolledBack === true) throw new RaftError('UNAVAILABLE', ROLLED_BACK)
-      this.start()
+      await this.#load()
       return this.#run
     })
     try {
@@ -323,6 +333,47 @@ export class Replica<Group extends HostedGroup> {
       // A change, such as a deletion, has interrupted the start.
       return await this.get()
     }
+  }
+
+  /** Whether the replica is paused, has applied its whole log, and has no user and no pending work. */
+  mayUnload(): boolean {
+    const { member, group, name, record } = this
+    if (member === null || !this.isPaused || !member.isQuiet() || hasPendingWork(record))
+      return false
+    const { appliedIndex, lastIndex, membership } = member.raft
+    if (appliedIndex < Math.max(lastIndex, CLUSTER_ID_INDEX) || membership.outgoing.length > 0)
+      return false
+    if (this.#context.shared.pacer.has(name)) return false
+    try {
+      const users = this.#run?.transport.raftGroup.unloading?.users ?? []
+      return !users.some((isInUse) => isInUse()) && !group?.isInUse?.()
+    } catch (error) {
+      this.#context.warn(inGroup(name, `it stays loaded, because isInUse failed: ${String(error)}`))
+      return false
+    }
+  }
+
+  /** Closes a paused replica without waking its group. The node rejects requests from this call on. */
+  async unload(): Promise<void> {
+    const { raftGroup, pausing, member } = this.#run?.transport ?? {}
+    if (raftGroup?.unloading)
+      raftGroup.unloading.error = new RaftError('UNAVAILABLE', inGroup(this.name, UNLOADED))
+    pausing?.allowLeaving()
+    await Promise.all([this.stop(), member?.close()])
+    const unloadedIn = this.#context.unloadEpoch
+    await this.save({ ...this.record, identity: this.view, founders: undefined, unloadedIn })
+  }
+
+  /** The record changes first, because a replica that runs at a crash must start again afterwards. */
+  async #load(): Promise<void> {
+    try {
+      if (this.isUnloaded) await this.save({ ...this.record, unloadedIn: undefined })
+    } catch (cause) {
+      const message = inGroup(this.name, `it could not be loaded (${String(cause)})`)
+      this.#context.onFailure(message)
+      throw new RaftError('UNAVAILABLE', message, { cause })
+    }
+    this.start()
   }
 
   #openStorage(): Storage {
@@ -401,6 +452,7 @@ export class Replica<Group extends HostedGroup> {
     }
     await release().catch((error: Error) => (cause ??= error))
     this.#run = null
+    this.#context.onRun(this.name, false)
     if (environment.now() - startMs > MAX_RETRY_MS) this.#retryMs = MIN_RETRY_MS
     if (!signal.aborted) return isRemoved ? this.#handleRemoval() : this.#handleStop(cause)
     if (cause !== null && cause !== signal.reason && !isRemoved)

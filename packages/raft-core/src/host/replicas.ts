@@ -10,7 +10,15 @@ import type { HostedGroup } from './contract.ts'
 import { isSameGroup, isSuperseded } from './identity.ts'
 import { leaderPriorityOf } from './leader-priority.ts'
 import { findUnconfirmed, latestView, type Poll } from './poll.ts'
-import { type GroupRecord, hasPendingWork, isDeletedIn, NO_RECORD, recordOf } from './records.ts'
+import { positionIn, type ReplicaPosition } from './position-check.ts'
+import {
+  type GroupRecord,
+  hasPendingWork,
+  isDeletedIn,
+  isUnloaded,
+  NO_RECORD,
+  recordOf,
+} from './records.ts'
 import { Replica } from './replica.ts'
 import {
   findInvitation,
@@ -22,12 +30,17 @@ import {
   reportedPeers,
 } from './reports.ts'
 import type { Patience, Requests } from './requests.ts'
+import type { View } from './view.ts'
 
 /** How long a report waits for its replica to start, which shows the replica's members. */
 const START_WAIT_MS = 500
+/** How long a closing host gives its active groups before it closes the others. */
+const TRANSFER_WAIT_MS = 1_000
 
 /** The replicas of a process. Keeps them consistent with what the other processes report. */
 export class Replicas<Group extends HostedGroup> {
+  /** The records of the unloaded replicas, as JSON, which needs the least memory. */
+  readonly unloaded: Map<string, string> = new Map()
   readonly #context: HostContext<Group>
   readonly #requests: Requests
   readonly #replicas = new Map<string, Replica<Group>>()
@@ -46,7 +59,9 @@ export class Replicas<Group extends HostedGroup> {
     for (const entry of entries) {
       const { name, hasStorage } = entry
       const record = recordOf(entry)
-      if (hasStorage || hasPendingWork(record))
+      if (isUnloaded(record, context.unloadEpoch) && !hasPendingWork(record))
+        this.unloaded.set(name, entry.record as string)
+      else if (hasStorage || hasPendingWork(record))
         this.#replicas.set(name, new Replica(context, name, record, hasStorage))
       else this.#ended.set(name, record)
     }
@@ -56,10 +71,21 @@ export class Replicas<Group extends HostedGroup> {
     return this.#replicas.size
   }
 
+  /** The object of an unloaded replica is temporary, so do not keep it across an `await`. */
   get(name: string): Replica<Group> | undefined {
+    if (this.unloaded.has(name)) {
+      this.#replicas.set(name, new Replica(this.#context, name, this.#recordOf(name), true))
+      this.unloaded.delete(name)
+    }
     return this.#replicas.get(name)
   }
 
+  /** Whether this process stores a replica of the group. */
+  has(name: string): boolean {
+    return this.unloaded.has(name) || this.#replicas.get(name)?.isLive === true
+  }
+
+  /** Omits the replicas in `unloaded`. */
   values(): Iterable<Replica<Group>> {
     return this.#replicas.values()
   }
@@ -69,8 +95,7 @@ export class Replicas<Group extends HostedGroup> {
     name: string,
     work: (replica: Replica<Group>) => Promise<Value>,
   ): Promise<Value> {
-    const replica =
-      this.#replicas.get(name) ?? new Replica(this.#context, name, this.#recordOf(name), false)
+    const replica = this.get(name) ?? new Replica(this.#context, name, this.#recordOf(name), false)
     this.#replicas.set(name, replica)
     try {
       return await replica.change(async () => {
@@ -81,20 +106,44 @@ export class Replicas<Group extends HostedGroup> {
         return result
       })
     } finally {
-      this.forgetIfEnded(replica)
+      this.forgetIfUnused(replica)
     }
   }
 
-  forgetIfEnded(replica: Replica<Group>): void {
+  /** Keeps only the record of a replica that has ended or is unloaded. */
+  forgetIfUnused(replica: Replica<Group>): void {
     const { name, record, hasStorage, isChanging } = replica
-    if (hasStorage || isChanging || hasPendingWork(record) || this.#replicas.get(name) !== replica)
-      return
+    if (isChanging || hasPendingWork(record) || this.#replicas.get(name) !== replica) return
+    if (hasStorage && !replica.isUnloaded) return
     this.#replicas.delete(name)
-    if (record !== NO_RECORD) this.#ended.set(name, record)
+    if (hasStorage) this.unloaded.set(name, JSON.stringify(record))
+    else if (record !== NO_RECORD) this.#ended.set(name, record)
   }
 
   #recordOf(name: string): GroupRecord {
+    const json = this.unloaded.get(name)
+    if (json !== undefined) return JSON.parse(json) as GroupRecord
     return this.#replicas.get(name)?.record ?? this.#ended.get(name) ?? NO_RECORD
+  }
+
+  unloadedView(name: string): View | undefined {
+    const record = this.#recordOf(name)
+    return isUnloaded(record, this.#context.unloadEpoch) ? record.identity : undefined
+  }
+
+  positionOf(name: string): ReplicaPosition {
+    const report = this.reportOn(name)
+    return positionIn(report, isUnloaded(report, this.#context.unloadEpoch))
+  }
+
+  /** Loads a replica that differs from another member. The poll finds a deletion or a removal. */
+  updateSoon(name: string): void {
+    const { shared, spawn } = this.#context
+    const update = (): void => {
+      this.get(name)?.resume()
+      spawn(name, this.poll(name, { isBrief: true }))
+    }
+    if (this.unloadedView(name) !== undefined) shared.pacer.add(name, update, false)
   }
 
   reportOn(name: string): Report {
@@ -155,14 +204,20 @@ export class Replicas<Group extends HostedGroup> {
     const stored = [...this.#replicas.values()].filter(({ hasStorage }) => hasStorage)
     const ranked = stored.map((replica) => ({ replica, rank: leaderPriorityOf(replica.name, id) }))
     for (const { replica } of ranked.sort((a, b) => b.rank - a.rank))
-      shared.pacer.add(replica.name, () => replica.resume(), false)
+      shared.pacer.add(replica.name, () => this.get(replica.name)?.resume(), false)
   }
 
   /** Closing thousands of paused replicas would delay the leadership transfers, so those go first. */
   async close({ isOrderly }: { readonly isOrderly: boolean }): Promise<void> {
+    const { shared } = this.#context
     const all = [...this.#replicas.values()]
-    const first = all.filter(({ isPaused }) => isOrderly && !isPaused)
-    if (first.length > 0) await Promise.all(first.map((replica) => replica.close()))
+    const first = all.filter(({ isPaused, isStarted }) => isOrderly && isStarted && !isPaused)
+    shared.isClosing = true
+    if (first.length > 0) {
+      using waiting = new AbortScope()
+      const closing = Promise.all(first.map((replica) => replica.close()))
+      await Promise.race([closing, sleep(shared.environment, TRANSFER_WAIT_MS, waiting.signal)])
+    }
     await Promise.all(all.map((replica) => replica.close()))
   }
 
@@ -284,27 +339,32 @@ export class Replicas<Group extends HostedGroup> {
 
   async #awaitStart(name: string): Promise<void> {
     const { shared, signal } = this.#context
-    const replica = this.#replicas.get(name)
+    const replica = this.get(name)
     if (replica === undefined || !replica.isLive || replica.group !== null) return
     using waiting = new AbortScope(signal)
-    const starting = Promise.allSettled([replica.get()])
+    const start = (): Promise<unknown> => Promise.allSettled([this.get(name)?.get()])
+    // Replacing a process concerns all of its groups, which must not be loaded at the same time.
+    const starting =
+      replica.isUnloaded && !replica.isChanging
+        ? new Promise((resolve) => shared.pacer.add(name, () => resolve(start()), true))
+        : start()
     await Promise.race([starting, sleep(shared.environment, START_WAIT_MS, waiting.signal)])
   }
 
   /** Starts a replica that a peer needs. Returns false unless the replica is stored here. */
   noteNeeded(name: string, generation: number, need: Need): boolean {
-    const replica = this.#replicas.get(name)
+    const replica = this.get(name)
     if (!replica?.isLive || replica.record.generation !== generation) return false
     if (replica.isStopped || replica.isStarted) return true
     if (need === 'now') replica.resume()
-    else this.#context.shared.pacer.add(name, () => replica.resume(), need === 'soon')
+    else this.#context.shared.pacer.add(name, () => this.get(name)?.resume(), need === 'soon')
     return true
   }
 
   /** Handles a Raft message for a replica that is not running, or has not admitted it. */
   noteContact({ name, from, generation, mayCreate, hadEntries }: Contact): void {
     const { spawn, onRollback, allowRollback } = this.#context
-    const replica = this.#replicas.get(name)
+    const replica = this.get(name)
     const record = this.#recordOf(name)
     if (replica?.isLive && generation === record.generation) {
       if (replica.member !== null) spawn(name, this.exchange(name, from))

@@ -5,6 +5,7 @@ import type { SharedState } from '../groups/group-transport.ts'
 import { encodeRecord, Kind } from '../groups/records.ts'
 import type { NodeId } from '../types.ts'
 import type { Move } from './contract.ts'
+import type { ReplicaPosition } from './position-check.ts'
 import type { Report } from './reports.ts'
 import type { View } from './view.ts'
 
@@ -20,13 +21,15 @@ export type MoveReply =
   | 'pending'
   | { readonly code: RaftErrorCode; readonly message: string }
 
-/** The calls between hosts. Each concerns one group, and is safe to repeat. */
+/** The calls between hosts. Each is safe to resend. */
 export interface Calls {
   /** The receiver acts on the sender's report, and replies with its own. */
   exchange(name: string, report: Report): Promise<Report | null>
   move(name: string, request: MoveRequest): Promise<MoveReply>
   /** A move with `members`, which release 0.8 would take for an empty one. */
   setMembers(name: string, request: MoveRequest): Promise<MoveReply>
+  /** Describes many replicas without loading them. The first argument is unused. */
+  positions(name: string, names: readonly string[]): Promise<readonly ReplicaPosition[]>
 }
 
 type Call = keyof Calls

@@ -23,6 +23,7 @@ interface ProcessRecord {
   readonly accepted?: readonly (readonly [NodeId, Mark])[]
   /** The evidence of a rollback. It is stored, because the witness may be down at the next start. */
   readonly rollback?: string | undefined
+  readonly unloadEpoch?: number | undefined
 }
 
 const MAX_RUNS = 64
@@ -33,6 +34,11 @@ export class RollbackCheck {
   rollback: string | undefined
   /** True if the stored record is outdated. */
   isChanged = true
+  /**
+   * The first of the consecutive runs that have unloaded replicas, or undefined if this run does not. Any
+   * other run, such as one of release 0.8, may have changed a replica without updating its record.
+   */
+  readonly unloadEpoch: number | undefined
   readonly #catalog: GroupCatalog
   readonly #run: number
   readonly #runs: readonly Mark[]
@@ -51,7 +57,12 @@ export class RollbackCheck {
   constructor(
     catalog: GroupCatalog,
     { record, groups }: Awaited<ReturnType<GroupCatalog['load']>>,
-    options: { readonly id: NodeId; readonly random: number; readonly allowRollback: boolean },
+    options: {
+      readonly id: NodeId
+      readonly random: number
+      readonly allowRollback: boolean
+      readonly mayUnload: boolean
+    },
   ) {
     const { id, random, allowRollback } = options
     const stored = JSON.parse(record ?? '{}') as Partial<ProcessRecord>
@@ -64,6 +75,8 @@ export class RollbackCheck {
     // The number of writes distinguishes runs even if a test injects a constant `random`.
     this.#run = 1 + Math.floor(random * 2 ** 52) + catalog.writes
     this.#runs = [...runs, [this.#run, catalog.writes] as const].slice(-MAX_RUNS)
+    const epoch = allowRollback ? undefined : stored.unloadEpoch
+    this.unloadEpoch = options.mayUnload ? (epoch ?? this.#run) : undefined
     this.#marks = new Map(peers)
     this.#accepted = new Map(accepted)
     this.#isAllowed = allowRollback
@@ -113,6 +126,7 @@ export class RollbackCheck {
       peers: [...this.#marks],
       accepted: [...this.#accepted],
       rollback: this.rollback,
+      unloadEpoch: this.unloadEpoch,
     }
     const checked = new Set(this.#checked.keys())
     await this.#catalog.saveProcess(JSON.stringify(record satisfies ProcessRecord))

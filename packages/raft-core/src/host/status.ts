@@ -17,18 +17,21 @@ export function statusOf<Group extends HostedGroup>(
   const isLost = (node: NodeId): boolean => links.get(processOf(node))?.monitor.isLost() ?? false
   const lacksMember = (member: GroupMember): boolean =>
     member.lacksFollower() || member.raft.membership.peers.some(({ id }) => isLost(id))
-  const counts = { groups: 0, starting: 0, leading: 0, paused: 0, degraded: 0 }
+  const { size } = replicas.unloaded
+  const counts = { groups: size, starting: 0, leading: 0, paused: 0, degraded: 0, unloaded: size }
   const leaderless: string[] = []
   const failed: { name: string; error: Error }[] = []
   const rebuilding: string[] = []
-  for (const { name, isLive, isPaused, isStopped, failure, member, record } of replicas.values()) {
+  for (const replica of replicas.values()) {
+    const { name, isLive, isPaused, isStopped, failure, member, record } = replica
     if (record.isRolledBack || record.rebuild) rebuilding.push(name)
     if (failure !== null) failed.push({ name, error: failure })
     if (!isLive) continue
     counts.groups += 1
     if (isPaused) counts.paused += 1
     if (member !== null && lacksMember(member)) counts.degraded += 1
-    if (member === null) counts.starting += Number(failure === null && !isStopped)
+    if (replica.isUnloaded) counts.unloaded += 1
+    else if (member === null) counts.starting += Number(failure === null && !isStopped)
     else if (member.raft.leader === null) leaderless.push(name)
     else if (member.raft.leader === member.raft.id) counts.leading += 1
   }

@@ -166,6 +166,7 @@ export class RunLoop<Result> {
         stopTimers: () => this.#setPaused(true),
         startTimers: () => this.#setPaused(false),
         readSnapshot: () => snapshots.read(),
+        close: () => this.close({ handOver: false }),
         stop: (cause) => this.lifetime.end({ cause }),
       }) ?? null
   }

@@ -60,7 +60,7 @@ export function tickPriority(raft: RaftState): void {
   startTransfer(raft, successor.id)
 }
 
-/** Returns the time until the first probation ends, or Infinity if there is none. */
+/** Returns the time until the first probation expires, or Infinity if there is none. */
 export function ticksUntilTransfer(raft: RaftState): number {
   let ticks = Infinity
   for (const peer of raft.peers) {

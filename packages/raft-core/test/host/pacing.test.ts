@@ -141,6 +141,34 @@ test('repeated restarts do not keep groups awake while they wait for their prefe
   }
 })
 
+test('paused groups close and fail over although closing another group hangs', async () => {
+  let release = (): void => {}
+  const gate = new Promise<void>((resolve) => (release = resolve))
+  const closed: string[] = []
+  const { hosts, status } = await startCrowd({
+    maxPacedGroups: undefined,
+    async start(options, name) {
+      const room = await startRoom(options, name)
+      const close = async (): Promise<void> => {
+        if (name === '0') await gate
+        await room.node.close()
+        closed.push(name)
+      }
+      return { ...room, close }
+    },
+  })
+  await hosts.write('c', '0', 'value')
+  const closing = hosts.stop('c')
+  await pass(3_000)
+  const [seen, { peers }] = [closed.length, status('a')]
+  const leading = status('a').leading + status('b').leading
+  release()
+  await closing
+  expect(seen).toBe(NAMES.length - 1)
+  expect(peers.at(-1)).toEqual({ id: 'c', state: 'unresponsive' })
+  expect(leading).toBeGreaterThanOrEqual(NAMES.length - 1)
+})
+
 test('the status shows the state of each peer, and the groups that lack a member', async () => {
   const hosts = new Hosts(ABC)
   const { status } = await hosts.start('a')

@@ -95,6 +95,10 @@ export class SnapshotSender {
     })
   }
 
+  get isSending(): boolean {
+    return this.#sending.size > 0
+  }
+
   get isIdle(): boolean {
     return this.#sending.size + this.#requested.size === 0
   }

@@ -76,7 +76,8 @@ export class Snapshots {
   get isIdle(): boolean {
     const { isWriting, unfinished } = this.#store
     if (isWriting || unfinished !== null || this.#receiver.isReceiving) return false
-    return this.#sender.isIdle && this.#taker.isIdle
+    // A transfer that has not begun may be waiting for a follower that is down.
+    return !this.#sender.isSending && this.#taker.isIdle
   }
 
   /** Why the latest snapshot could not be taken or stored, or null. */

@@ -1,0 +1,176 @@
+/**
+ * Finds the unloaded replicas that have missed something, or whose fellow members have. An unloaded replica
+ * neither campaigns nor polls, so its host compares its log position with the other members' instead:
+ * after a start, whenever a process returns, and at long intervals. A replica that differs is loaded, and
+ * the ordinary rules then update or delete it. No process has to remember whom it owes an update.
+ */
+import { processOf } from '../groups/replica-id.ts'
+import type { NodeId } from '../types.ts'
+import { nextTurn } from '../waiting.ts'
+import type { HostContext } from './context.ts'
+import type { HostedGroup } from './contract.ts'
+import type { Replicas } from './replicas.ts'
+import { liveView, type Report } from './reports.ts'
+import type { Requests } from './requests.ts'
+import { membersOf, type View } from './view.ts'
+
+/**
+ * A replica's cluster and last entry. True if the replica is about to start, false if it has ended, and
+ * null if the process has never had one.
+ */
+export type ReplicaPosition = string | boolean | null
+
+/** The regular check covers an outage that was too short to be noticed. */
+const MIN_INTERVAL_MS = 60_000
+/** Keeps the regular checks below one percent of a core. */
+const INTERVAL_MS_PER_GROUP = 10
+/** A longer gap between two calls of `check` means that this process has stalled. */
+const STALL_MS = 2_000
+const MAX_BATCH_BYTES = 64 << 10
+/** An upper bound on the size of one position in a reply, and on the rest of a message. */
+const POSITION_BYTES = 80
+const HEADER_BYTES = 400
+/** The calls concern many groups, but their record needs a name. */
+const ANY_GROUP = '*'
+
+type Batch = readonly {
+  readonly name: string
+  readonly position: string
+  /** The processes of the other members. */
+  readonly others: readonly NodeId[]
+}[]
+
+/** Resolves with null if the process does not respond. */
+type Ask = (names: readonly string[]) => Promise<readonly ReplicaPosition[] | null>
+
+function positionOf({ cluster, term, index }: View): string {
+  return `${cluster} ${term} ${index}`
+}
+
+export function positionIn(report: Report, isUnloaded: boolean): ReplicaPosition {
+  if (report.state !== 'live') return report.generation < 0 ? null : false
+  const view = liveView(report)
+  return view !== undefined && (report.replica !== null || isUnloaded) ? positionOf(view) : true
+}
+
+export class PositionCheck<Group extends HostedGroup> {
+  readonly #context: HostContext<Group>
+  readonly #replicas: Replicas<Group>
+  readonly #requests: Requests
+  /** For each process, the time and the link's `returns` at the start of its latest complete check. */
+  readonly #checked = new Map<NodeId, { readonly atMs: number; readonly returns: number }>()
+  #calledAtMs = -Infinity
+  #stalledAtMs = -Infinity
+  #isRunning = false
+
+  constructor(context: HostContext<Group>, replicas: Replicas<Group>, requests: Requests) {
+    this.#context = context
+    this.#replicas = replicas
+    this.#requests = requests
+  }
+
+  /** Called at regular intervals. */
+  check(): void {
+    const { shared, spawn } = this.#context
+    const nowMs = shared.environment.now()
+    if (nowMs - this.#calledAtMs > STALL_MS) this.#stalledAtMs = nowMs
+    this.#calledAtMs = nowMs
+    const { size } = this.#replicas.unloaded
+    if (this.#isRunning || this.#context.unloadEpoch === undefined) return
+    const intervalMs = Math.max(MIN_INTERVAL_MS, size * INTERVAL_MS_PER_GROUP)
+    const due = new Map<NodeId, number>()
+    for (const { id } of this.#context.peers()) {
+      const monitor = shared.links.get(id)?.monitor
+      if (monitor?.kind !== 'host' || monitor.isLost()) continue
+      const { atMs = -Infinity, returns } = this.#checked.get(id) ?? {}
+      const isOld = atMs < Math.max(this.#stalledAtMs, nowMs - intervalMs)
+      if (isOld || returns !== monitor.returns) due.set(id, monitor.returns)
+    }
+    if (due.size === 0) return
+    this.#isRunning = true
+    const checking = this.#compareAll([...due.keys()]).then((completed) => {
+      for (const [id, returns] of due)
+        if (completed.includes(id)) this.#checked.set(id, { atMs: nowMs, returns })
+    })
+    spawn(
+      ANY_GROUP,
+      checking.finally(() => (this.#isRunning = false)),
+    )
+  }
+
+  /** Returns the processes that have responded until the end. */
+  async #compareAll(processes: readonly NodeId[]): Promise<readonly NodeId[]> {
+    const { shared, signal } = this.#context
+    if (this.#replicas.unloaded.size === 0) return processes
+    const askers = new Map<NodeId, Ask>()
+    await Promise.all(processes.map(async (id) => askers.set(id, await this.#chooseCall(id))))
+    for (const batch of this.#batches()) {
+      const compare = async ([id, ask]: [NodeId, Ask]): Promise<unknown> =>
+        (await this.#compare(id, batch, ask)) || askers.delete(id)
+      await Promise.all(Array.from(askers, compare))
+      if (signal.aborted) return []
+      await nextTurn(shared.environment)
+    }
+    return [...askers.keys()]
+  }
+
+  /** Returns false if the process does not respond. */
+  async #compare(process: NodeId, batch: Batch, ask: Ask): Promise<boolean> {
+    if (this.#isLost(process)) return false
+    const own = batch.filter(({ others }) => {
+      // If all other members are lost, the group may have moved to any process.
+      const isAlone = others.length > 0 && others.every((other) => this.#isLost(other))
+      return isAlone || others.includes(process)
+    })
+    const theirs = own.length === 0 ? [] : await ask(own.map(({ name }) => name))
+    if (theirs === null) return false
+    for (const [at, { name, position, others }] of own.entries()) {
+      const isUninvolved = theirs[at] === null && !others.includes(process)
+      if (theirs[at] !== true && theirs[at] !== position && !isUninvolved)
+        this.#replicas.updateSoon(name)
+    }
+    return true
+  }
+
+  /** Release 0.8 ignores `positions`. It unloads nothing, so its reports have the same information. */
+  async #chooseCall(process: NodeId): Promise<Ask> {
+    const ask: Ask = (names) => this.#requests.call(process, 'positions', [ANY_GROUP, names])
+    if ((await ask([])) !== null) return ask
+    return async (names) => {
+      const exchanges = names.map((name) =>
+        this.#requests.call(process, 'exchange', [name, this.#replicas.reportOn(name)]),
+      )
+      const reports = await Promise.all(exchanges)
+      return reports.every((report) => report !== null)
+        ? reports.map((report) => positionIn(report, false))
+        : null
+    }
+  }
+
+  *#batches(): Generator<Batch> {
+    const { maxMessageBytes = Infinity } = this.#context.shared.transport
+    const maxBytes = Math.min(MAX_BATCH_BYTES, maxMessageBytes - HEADER_BYTES)
+    let batch: Batch[number][] = []
+    let bytes = 0
+    for (const name of [...this.#replicas.unloaded.keys()]) {
+      const view = this.#replicas.unloadedView(name)
+      if (view === undefined) continue
+      // JSON needs up to six bytes per character.
+      const size = Math.max(POSITION_BYTES, 6 * name.length + 3)
+      if (bytes + size > maxBytes) {
+        yield batch
+        ;[batch, bytes] = [[], 0]
+      }
+      const others = membersOf(view)
+        .map(processOf)
+        .filter((process) => process !== this.#context.id)
+      batch.push({ name, position: positionOf(view), others })
+      bytes += size
+    }
+    yield batch
+  }
+
+  #isLost(process: NodeId): boolean {
+    return this.#context.shared.links.get(process)?.monitor.isLost() ?? true
+  }
+}
