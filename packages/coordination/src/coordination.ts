@@ -59,9 +59,10 @@ export interface Coordination<Held = Condition> {
   readonly leader: (name: string, options?: LockOptions) => Promise<Leader | null>
   /**
    * Runs the job on the elected leader at each scheduled time, one run at a time. If the job
-   * throws, the error is passed to `onError`, and the tick is dropped unless `retry` is set.
-   * Resolves when the signal aborts or the schedule has no more runs. Rejects if a request fails
-   * permanently, for example because the client or its in-process server was closed.
+   * throws, the error is passed to `onError`, and the tick is dropped unless `retry` is set. The
+   * process then rejoins the election, so that another process can take over. Resolves when the
+   * signal aborts or the schedule has no more runs. Rejects if a request fails permanently, for
+   * example because the client or its in-process server was closed.
    */
   readonly schedule: (
     name: string,

@@ -6,7 +6,7 @@ import type { Lock } from './options.ts'
 import { formatProgress, parseProgress, type Progress } from './progress.ts'
 import { afterGrace, retry, RETRY_MS, retryWhileFull } from './waiting.ts'
 
-/** How long to keep trying to mark a run as complete after shutdown or loss of leadership. */
+/** How long to keep trying to record a run's outcome after shutdown or loss of leadership. */
 const RECORD_GRACE_MS = 3_000
 
 export class Cursor {
@@ -69,19 +69,45 @@ export class Cursor {
   async finish(progress: Progress, conditions: readonly Condition[]): Promise<void> {
     using grace = afterGrace(this.#lock.clock, this.#grant.signal, RECORD_GRACE_MS)
     try {
-      for (;;) {
-        const { isWritten, stored } = await this.#write(progress, conditions, grace.signal)
-        if (isWritten || stored === undefined || stored.modRevision === this.#modRevision) return
-        const current = parseProgress(stored.text)
-        if (current?.tick !== progress.tick || current.attempts === 0) return
-        this.#modRevision = stored.modRevision
-      }
+      await this.#recordOutcome(progress, conditions, grace.signal)
     } catch (error) {
       if (!grace.signal.aborted) throw error
       this.#lock.report(
         `the run scheduled for ${new Date(progress.tick).toISOString()} completed, but may be retried`,
         `its completion could not be recorded within ${RECORD_GRACE_MS} ms`,
       )
+    }
+  }
+
+  /**
+   * Exempts the started attempt from `maxAttempts`, unless leadership was lost. Errors are reported
+   * instead of thrown, because the application may close its client right after the abort.
+   */
+  async recordShutdown(started: Progress): Promise<void> {
+    using grace = afterGrace(this.#lock.clock, this.#grant.signal, RECORD_GRACE_MS)
+    const progress = { ...started, shutdowns: (started.shutdowns ?? 0) + 1 }
+    try {
+      await this.#recordOutcome(progress, [this.#grant.held], grace.signal)
+    } catch (error) {
+      this.#lock.report(
+        `the run scheduled for ${new Date(progress.tick).toISOString()} was stopped, and the attempt may count towards maxAttempts`,
+        grace.signal.aborted ? `the shutdown was not recorded within ${RECORD_GRACE_MS} ms` : error,
+      )
+    }
+  }
+
+  /** Writes `progress` even if the cursor has changed, provided that the same run is pending. */
+  async #recordOutcome(
+    progress: Progress,
+    conditions: readonly Condition[],
+    signal: AbortSignal,
+  ): Promise<void> {
+    for (;;) {
+      const { isWritten, stored } = await this.#write(progress, conditions, signal)
+      if (isWritten || stored === undefined || stored.modRevision === this.#modRevision) return
+      const current = parseProgress(stored.text)
+      if (current?.tick !== progress.tick || current.attempts === 0) return
+      this.#modRevision = stored.modRevision
     }
   }
 

@@ -6,6 +6,8 @@
  * - a leading 0, which identifies this encoding (tokens never start with 0)
  * - the schedule hash (10 digits)
  * - the attempt count (6 digits)
+ * - if any attempt ended in a shutdown, another 0 and the number of such attempts (6 digits).
+ *   Versions before 0.9 ignore this field, and count every attempt.
  * - the fencing token
  *
  * These fields cannot go in a separate key, because users may lack permission to write it.
@@ -27,6 +29,8 @@ export interface Progress {
    * retry, for example because it completed.
    */
   readonly attempts: number
+  /** How many of the attempts ended in a shutdown, and do not count towards `maxAttempts`. */
+  readonly shutdowns?: number
   /** Hash of the cron expression and time zone, or null if no hash was stored. */
   readonly scheduleHash: number | null
 }
@@ -39,19 +43,25 @@ const MAX_ATTEMPTS = 999_999
  * @internal
  */
 export function parseProgress(text: string): Progress | null {
-  const [, time = '', state, scheduleHash, attempts = '1'] =
-    /^(\S+) (pending|passed) (?:0(\d{10})(\d{6}))?\d+$/.exec(text) ?? []
+  const [, time = '', state, scheduleHash, attempts = '1', shutdowns] =
+    /^(\S+) (pending|passed) (?:0(\d{10})(\d{6})(?:0(\d{6}))?)?\d+$/.exec(text) ?? []
   const tick = Date.parse(time)
   if (Number.isNaN(tick)) return null
   return {
     tick,
     attempts: state === 'pending' ? Number(attempts) : 0,
+    ...(shutdowns === undefined ? {} : { shutdowns: Number(shutdowns) }),
     scheduleHash: scheduleHash === undefined ? null : Number(scheduleHash),
   }
 }
 
-export function formatProgress({ tick, attempts, scheduleHash }: Progress, token: number): string {
-  const count = String(Math.min(attempts, MAX_ATTEMPTS)).padStart(6, '0')
-  const details = scheduleHash === null ? '' : `0${String(scheduleHash).padStart(10, '0')}${count}`
+export function formatProgress(progress: Progress, token: number): string {
+  const { tick, attempts, shutdowns = 0, scheduleHash } = progress
+  const counts = formatCount(attempts) + (shutdowns > 0 ? `0${formatCount(shutdowns)}` : '')
+  const details = scheduleHash === null ? '' : `0${String(scheduleHash).padStart(10, '0')}${counts}`
   return `${new Date(tick).toISOString()} ${attempts > 0 ? 'pending' : 'passed'} ${details}${token}`
+}
+
+function formatCount(count: number): string {
+  return String(Math.min(count, MAX_ATTEMPTS)).padStart(6, '0')
 }

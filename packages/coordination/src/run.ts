@@ -40,8 +40,9 @@ const MIN_OVERDUE_MS = 10_000
  *   job's writes may have been rejected.
  * - `interrupted`: the job may have stopped early.
  * - `retry`: the job failed, and must run again after a delay.
+ * - `dropped`: the job failed, and does not run again unless leadership was lost.
  */
-type RunOutcome = 'finished' | 'finished-if-held' | 'interrupted' | 'retry'
+type RunOutcome = 'finished' | 'finished-if-held' | 'interrupted' | 'retry' | 'dropped'
 
 /**
  * Runs the job and determines whether it completed.
@@ -49,13 +50,16 @@ type RunOutcome = 'finished' | 'finished-if-held' | 'interrupted' | 'retry'
  * A job can return normally without finishing its work. It may have stopped because `signal`
  * aborted, or its writes guarded by `held` or `token` may have been rejected. Getters record which
  * of these fields the job used.
+ *
+ * `shutdowns` is the number of earlier attempts that do not count towards `maxAttempts`.
  */
 export async function runJob(
   lock: Lock,
   job: Job,
   run: ScheduledRun,
   rules: RunRules,
-): Promise<{ readonly outcome: RunOutcome; readonly isTimedOut: boolean }> {
+  shutdowns: number,
+): Promise<RunOutcome> {
   const { held, token } = run
   const { timeoutMs } = rules
   using running = new AbortScope()
@@ -63,7 +67,6 @@ export async function runJob(
   const signal = limited?.signal ?? run.signal
   let mayHaveStopped = false
   let mayBeFenced = false
-  let isTimedOut = false
   const call = async (): Promise<unknown> =>
     await job({
       ...run,
@@ -82,7 +85,6 @@ export async function runJob(
     })
   const timeOut = async (): Promise<never> => {
     await lock.clock.sleepOrThrow(timeoutMs, running.signal)
-    isTimedOut = true
     throw new DOMException(`the job timed out after ${timeoutMs} ms`, 'TimeoutError')
   }
   const working = Promise.race(limited === null ? [call()] : [call(), timeOut()])
@@ -94,10 +96,10 @@ export async function runJob(
   const [result] = await settled
   if (result.status === 'rejected') {
     limited?.abort(result.reason)
-    return { outcome: reportFailure(lock, run, rules, result.reason), isTimedOut }
+    return reportFailure(lock, run, rules, shutdowns, result.reason)
   }
-  if (mayHaveStopped && signal.aborted) return { outcome: 'interrupted', isTimedOut }
-  return { outcome: mayBeFenced ? 'finished-if-held' : 'finished', isTimedOut }
+  if (mayHaveStopped && signal.aborted) return 'interrupted'
+  return mayBeFenced ? 'finished-if-held' : 'finished'
 }
 
 /** Reports a run that is still active when the next tick is due. Rejects when `signal` aborts. */
@@ -121,19 +123,23 @@ function reportFailure(
   { report }: Lock,
   { tick, attempt, signal }: ScheduledRun,
   { isRepeatable, retry, maxAttempts }: RunRules,
+  shutdowns: number,
   error: unknown,
 ): RunOutcome {
   const failed = `the run scheduled for ${tick.toISOString()} failed`
-  if (signal.aborted || !isRepeatable) {
-    const what = signal.aborted ? `${failed} after it was interrupted` : failed
-    if (!isAbortOf(signal, error)) report(what, error)
+  if (signal.aborted) {
+    if (!isAbortOf(signal, error)) report(`${failed} after it was interrupted`, error)
     return 'interrupted'
   }
-  if (retry && attempt < maxAttempts) {
+  if (!isRepeatable) {
+    report(failed, error)
+    return 'dropped'
+  }
+  if (retry && attempt - shutdowns < maxAttempts) {
     report(`${failed} at attempt ${attempt}, and will be retried`, error)
     return 'retry'
   }
   const reason = retry ? `maxAttempts is ${maxAttempts}` : 'set retry: true to retry failed runs'
   report(`${failed}, and its tick was dropped (${reason})`, error)
-  return 'finished-if-held'
+  return 'dropped'
 }

@@ -38,7 +38,8 @@ export type ScheduleOptions = Timetable &
     readonly retry?: boolean
     /**
      * Maximum attempts per scheduled run. If every attempt fails or is interrupted, the scheduler
-     * drops the tick and calls `onError`. A positive integer or Infinity. Default 5.
+     * drops the tick and calls `onError`. An attempt that `signal` interrupts does not count. A
+     * positive integer or Infinity. Default 5.
      */
     readonly maxAttempts?: number
     /**
@@ -58,22 +59,24 @@ export async function schedule(lock: Lock, options: ScheduleOptions, job: Job): 
   let hasEnded = false
   while (!options.signal?.aborted) {
     await lead(lock, options, async (grant) => {
-      hasEnded = (await runTicks(lock, grant, job, rules)) === 'ended'
+      hasEnded = (await runTicks(lock, grant, job, rules, options.signal)) === 'ended'
     })
     if (hasEnded) return
   }
 }
 
 /**
- * Runs the job at each scheduled time. Also returns after a timeout, because the job may still be
- * running: the caller then releases leadership, which invalidates the job's `held` and `token`.
+ * Runs the job at each scheduled time. Also returns after a failure, so that the caller releases
+ * leadership. Another process then gets to try, and a job that timed out but is still running loses
+ * its `held` and `token`.
  */
 async function runTicks(
   lock: Lock,
   grant: Grant,
   job: Job,
   rules: Rules & RunRules,
-): Promise<'ended' | 'timed-out'> {
+  stop: AbortSignal | undefined,
+): Promise<'ended' | 'failed'> {
   const { clock } = lock
   const { isRepeatable } = rules
   const cursor = new Cursor(lock, grant)
@@ -86,12 +89,21 @@ async function runTicks(
       await cursor.move(step.to)
       continue
     }
-    const { tick, attempt, scheduleHash } = step
+    const { tick, attempt, shutdowns = 0, scheduleHash } = step
     const passed = { tick, scheduleHash, attempts: 0 }
+    const started = isRepeatable ? { ...passed, attempts: attempt, shutdowns } : passed
+    const recordIfShutdown = async (): Promise<void> => {
+      if (isRepeatable && stop?.aborted) await cursor.recordShutdown(started)
+    }
     const isStale = (): boolean => attempt === 1 && isMissed(tick, clock.date(), rules)
     if (!(await pauseUntil(clock, tick, grant.signal)) || isStale()) continue
     const dueAt = clock.date()
-    if (!(await cursor.move(isRepeatable ? { ...passed, attempts: attempt } : passed))) continue
+    const isStarted = await cursor.move(started).catch(async (error: unknown) => {
+      // An aborted write may have been applied.
+      await recordIfShutdown()
+      throw error
+    })
+    if (!isStarted) continue
     // The write can take days if the database is full. Ignore short delays, because otherwise a
     // slow cluster would never run a frequent schedule.
     if (clock.date() - dueAt > MAX_LATE_MS && isStale()) {
@@ -99,14 +111,17 @@ async function runTicks(
       continue
     }
     const run = { ...grant, tick: new Date(tick), attempt }
-    const { outcome, isTimedOut } = await runJob(lock, job, run, rules)
-    if (outcome === 'retry') {
-      const backoffMs = Math.min(FIRST_BACKOFF_MS * 2 ** (attempt - 1), MAX_BACKOFF_MS)
-      await clock.sleepOrThrow(backoffMs, grant.signal)
-    } else if (isRepeatable && outcome !== 'interrupted') {
+    const outcome = await runJob(lock, job, run, rules, shutdowns)
+    if (outcome === 'interrupted') {
+      await recordIfShutdown()
+    } else if (outcome === 'retry') {
+      // Back off before releasing leadership, because the next leader retries immediately.
+      const backoffMs = FIRST_BACKOFF_MS * 2 ** (attempt - shutdowns - 1)
+      await clock.sleepOrThrow(Math.min(backoffMs, MAX_BACKOFF_MS), grant.signal)
+    } else if (isRepeatable) {
       await cursor.finish(passed, outcome === 'finished' ? [] : [grant.held])
     }
-    if (isTimedOut) return 'timed-out'
+    if (outcome === 'retry' || outcome === 'dropped') return 'failed'
   }
 }
 

@@ -18,6 +18,8 @@ export type Step =
       readonly type: 'run'
       readonly tick: number
       readonly attempt: number
+      /** How many of the earlier attempts ended in a shutdown. Default 0. */
+      readonly shutdowns?: number | undefined
       readonly scheduleHash: number
     }
   | { readonly type: 'end' }
@@ -44,10 +46,11 @@ export function nextStep(last: Progress | null, now: number, rules: Rules): Step
     const reason = `its cursor is in the future, at ${time}; check for clock skew`
     return { type: 'move', to: countFrom(now), warning: { consequence, reason } }
   }
-  if (last.attempts >= maxAttempts) {
+  if (last.attempts - (last.shutdowns ?? 0) >= maxAttempts) {
     const consequence = `the run scheduled for ${time} was abandoned`
     const reason = `it was interrupted at attempt ${last.attempts}, and maxAttempts is ${maxAttempts}`
-    return { type: 'move', to: { ...last, attempts: 0 }, warning: { consequence, reason } }
+    const to = { ...last, attempts: 0, shutdowns: 0 }
+    return { type: 'move', to, warning: { consequence, reason } }
   }
   // Retry an interrupted run first, even if the schedule has changed.
   if (last.attempts > 0)
@@ -55,6 +58,7 @@ export function nextStep(last: Progress | null, now: number, rules: Rules): Step
       type: 'run',
       tick: last.tick,
       attempt: last.attempts + 1,
+      shutdowns: last.shutdowns,
       scheduleHash: last.scheduleHash ?? scheduleHash,
     }
   if (last.scheduleHash === null) return { type: 'move', to: countFrom(last.tick) }

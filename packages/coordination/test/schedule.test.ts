@@ -10,7 +10,7 @@ const sleep = (ms: number): Promise<void> => virtualWorld().clock.sleep(ms)
 const fail = (): Promise<never> => Promise.reject(new Error('no data'))
 
 type Options = Partial<
-  Pick<ScheduleOptions, 'runs' | 'missed' | 'retry' | 'maxAttempts' | 'timeoutMs'>
+  Pick<ScheduleOptions, 'runs' | 'missed' | 'retry' | 'maxAttempts' | 'timeoutMs' | 'signal'>
 >
 
 /**
@@ -82,6 +82,89 @@ test('a shutdown interrupts the backoff, and leaves the run to the next leader',
   await Promise.all(running)
   expect(runs).toEqual(['1.1'])
   expect((await etcd.get('a.cursor'))?.text).toMatch(/^1970-01-01T00:00:01.000Z pending \d+$/)
+})
+
+test('shutdowns do not count towards maxAttempts or the backoff', async () => {
+  const { running, run, runs, reported } = await start(1_000)
+  const options = { retry: true, maxAttempts: 2, missed: 'all' } as const
+  for (const _ of [1, 2, 3]) {
+    const stop = new AbortController()
+    run({ ...options, signal: stop.signal }, ({ signal }) => (stop.abort(), signal.aborted))
+    await Promise.all(running)
+  }
+  expect(reported).toEqual([])
+  run(options, ({ tick }) => +tick === 1_000 && fail())
+  await sleep(1_900)
+  expect(runs.slice(0, 6)).toEqual(['1.1', '1.2', '1.3', '1.4', '1.5', '2.1'])
+  expect(reported.at(-1)).toContain('its tick was dropped (maxAttempts is 2)')
+})
+
+test.each([true, false])(
+  'a shutdown while the start of a run is written does not count (applied: %s)',
+  async (isApplied) => {
+    const { link, etcd, running, run, runs, reported } = await start(1_000)
+    const stop = new AbortController()
+    run({ maxAttempts: 1, signal: stop.signal })
+    await sleep(500)
+    etcd.txn = async (txn, options) => {
+      etcd.txn = link.client.txn
+      if (isApplied) await etcd.txn(txn, options)
+      stop.abort()
+      throw stop.signal.reason
+    }
+    await Promise.all(running)
+    run({ maxAttempts: 1 })
+    await sleep(500)
+    expect({ runs, reported }).toEqual({ runs: ['1.2'], reported: [] })
+  },
+)
+
+test('an attempt counts if leadership was lost before the shutdown', async () => {
+  const { etcd, running, run, reported } = await start(1_000)
+  const stop = new AbortController()
+  run({ maxAttempts: 1, signal: stop.signal }, async ({ key, signal }) => {
+    await etcd.delete(key)
+    stop.abort()
+    signal.throwIfAborted()
+  })
+  await Promise.all(running)
+  run({ maxAttempts: 1 })
+  await sleep(500)
+  expect(reported.at(-1)).toContain('was abandoned')
+})
+
+test.each(['unresponsive', 'closed'])('a shutdown resolves if the client is %s', async (state) => {
+  const { link, running, run, reported } = await start(1_000)
+  const stop = new AbortController()
+  run({ signal: stop.signal }, async ({ signal }) => {
+    stop.abort()
+    if (state === 'closed') await link.client.close()
+    else link.reach = 'silent'
+    signal.throwIfAborted()
+  })
+  await Promise.all(running)
+  expect(reported.join()).toContain('was stopped, and the attempt may count towards maxAttempts')
+})
+
+test.each<[Options, string[]]>([
+  [{ runs: 'at-most-once' }, ['2.1', '3.1']],
+  [{}, ['2.1', '3.1']],
+  [{ retry: true }, ['1.2', '2.1', '3.1']],
+])('with %o, another process takes over after a job throws', async (options, expected) => {
+  const { run, runs } = await start(3_000)
+  const healthy: string[] = []
+  run(options, fail)
+  await sleep(500)
+  run(options, () => healthy.push(runs.at(-1)!))
+  await sleep(9_000)
+  expect(healthy).toEqual(expected)
+})
+
+test('the backoff also applies if another process retries the run', async () => {
+  const { run, runs } = await start(1_000)
+  for (const _ of [1, 2, 3]) run({ retry: true }, fail)
+  await sleep(5_000)
+  expect(runs).toEqual(['1.1', '1.2', '1.3'])
 })
 
 test.each([
