@@ -9,7 +9,14 @@ process.once('SIGINT', () => stop.abort()).once('SIGTERM', () => stop.abort())
 console.log(`process ${process.pid} stands by`)
 await schedule(
   'report',
-  { cron: '* * * * * *', runs: 'at-least-once', retry: true, missed: 'all', signal: stop.signal },
+  {
+    cron: '* * * * * *',
+    runs: 'at-least-once',
+    retry: true,
+    maxAttempts: Infinity,
+    missed: 'all',
+    signal: stop.signal,
+  },
   async ({ tick, token, held }) => {
     // The write is idempotent, and fenced against stale leaders.
     const write = { put: 'demo/last-report', value: tick.toISOString() }
