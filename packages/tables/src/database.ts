@@ -155,7 +155,7 @@ interface Calls<Tables extends Definitions, Writable, Readable>
    *
    * Resolves after the signal aborts or the database closes, once active handlers finish. Rejects
    * on permanent errors such as a missing permission, and with `INCOMPATIBLE` if the database
-   * format is newer.
+   * format is newer. Closing the client's in-process server also closes the database.
    */
   work<Name extends keyof Payloads<Tables> & string>(
     queue: Name,

@@ -10,7 +10,12 @@ import {
   type WatchBatch,
   type WatchOptions,
 } from '@coracle/etcd-client'
-import { type Clock, isOutage, type TracedOptions } from '@coracle/etcd-client/carrier'
+import {
+  type Clock,
+  isClientShutdown,
+  isOutage,
+  type TracedOptions,
+} from '@coracle/etcd-client/carrier'
 
 /**
  * Call options that disable the client's automatic retries. Retrying a commit during an outage
@@ -32,6 +37,8 @@ export interface ClusterLinkDeps {
   readonly clock: Clock
   readonly closed: AbortSignal
   readonly report: (what: string, cause: unknown) => void
+  /** Called when a request fails because the client's in-process server has closed. */
+  readonly onServerClosed: (cause: unknown) => void
 }
 
 interface Outage {
@@ -127,6 +134,16 @@ export class ClusterLink {
     }
   }
 
+  /**
+   * Calls `onServerClosed` if the error is due to the closing of an in-process server. Such an
+   * error looks like an outage, but no retry can succeed.
+   */
+  detectClosedServer(error: unknown): boolean {
+    const isClosed = isOutage(error) && isClientShutdown(error)
+    if (isClosed) this.#deps.onServerClosed(error)
+    return isClosed
+  }
+
   #monitorResponses(): void {
     this.#stopChecking = this.#deps.clock.after(CHECK_MS, () => {
       // Stop the timer once the database is closed, even if a quorum check is still pending.
@@ -144,6 +161,7 @@ export class ClusterLink {
   }
 
   readonly #note = (error: unknown): void => {
+    if (this.detectClosedServer(error)) return
     if (isOutage(error)) this.#noteFailure(error)
     else if (error instanceof ClientError) this.#recordResponse()
   }

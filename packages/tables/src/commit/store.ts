@@ -2,7 +2,7 @@
 import type { EtcdClient } from '@coracle/etcd-client'
 import { captureContext, Clock } from '@coracle/etcd-client/carrier'
 import { TablesLayout } from '@coracle/etcd-protocol'
-import { formatError, isTablesError } from '../base/errors.ts'
+import { formatError, isTablesError, TablesError } from '../base/errors.ts'
 import { Pacer } from '../base/pacer.ts'
 import { Tasks } from '../base/waiting.ts'
 import { type GivenSizes, Limits, type Sizes } from './limits.ts'
@@ -66,7 +66,13 @@ export function openStore(etcd: EtcdClient, { onError, ...settings }: Settings):
     if (!warnings.has(what)) report(what)
     warnings.add(what)
   }
-  const link = new ClusterLink({ etcd, clock, closed: closed.signal, report })
+  const onServerClosed = (cause: unknown): void => {
+    if (closed.signal.aborted) return
+    const message = 'the database was closed because its in-process server closed'
+    report(message, cause)
+    closed.abort(new TablesError('CLOSED', message, { cause }))
+  }
+  const link = new ClusterLink({ etcd, clock, closed: closed.signal, report, onServerClosed })
   const layout = new TablesLayout(settings.prefix)
   const probe = (): Promise<unknown> => link.txn({ success: [{ get: layout.catalog }] })
   const limits = new Limits({ etcd, clock, closed: closed.signal, probe }, settings.limits)

@@ -33,7 +33,8 @@ export class Meters {
     }
     this.#store = store
     for (const [name, definition] of Object.entries(tables))
-      if (definition.kind === 'queue') this.#attempts.set(name, { done: 0, failed: 0, dead: 0 })
+      if (definition.kind === 'queue')
+        this.#attempts.set(name, { done: 0, failed: 0, dead: 0, postponed: 0 })
       else if (definition.expiresAt !== undefined) this.#expiringTables.push(name)
   }
 

@@ -9,6 +9,7 @@ import { findParent, type NestingOptions } from '../tables/parent.ts'
 import type { Delivery } from './definition.ts'
 import {
   findDelay,
+  type IndexBackoff,
   isWaitingForIndex,
   JobError,
   type RetryPolicy,
@@ -30,10 +31,10 @@ export type Finisher<Tables> = (
 ) => Promise<unknown>
 
 /**
- * Number of job attempts by outcome: succeeded (`done`), failed and will be retried (`failed`), or
- * moved to the dead-letter queue (`dead`).
+ * Number of job attempts by outcome: succeeded (`done`), failed and will be retried (`failed`), moved
+ * to the dead-letter queue (`dead`), or requeued until an index is ready (`postponed`).
  */
-export type AttemptCounts = Record<'done' | 'failed' | 'dead', number>
+export type AttemptCounts = Record<'done' | 'failed' | 'dead' | 'postponed', number>
 
 export interface DeliveryDeps<Tables> extends RetryPolicy {
   readonly store: Store
@@ -41,6 +42,7 @@ export interface DeliveryDeps<Tables> extends RetryPolicy {
   readonly handler: Handler<Tables>
   readonly finisher: Finisher<Tables>
   readonly counts: AttemptCounts
+  readonly indexBackoff: IndexBackoff
   readonly timeoutMs: number
   /** Retries a queue write during outages. */
   readonly retryTransient: (write: () => Promise<void>) => Promise<void>
@@ -55,9 +57,6 @@ export interface Interruption {
   /** Whether the signal was aborted by a worker shutdown. */
   readonly isStop: () => boolean
 }
-
-/** The minimum delay before a job that needs an unfinished index runs again. */
-const MIN_INDEX_WAIT_MS = 1_000
 
 type Completion =
   | { readonly type: 'returned' | 'finished' }
@@ -90,7 +89,8 @@ export async function deliver<Tables>(
   if (completion.type === 'threw') {
     if (isWaitingForIndex(completion.error)) {
       deps.store.warn(`jobs of ${jobs.name} are postponed until an index is ready`)
-      return await requeue(Math.max(deps.backoffMs, MIN_INDEX_WAIT_MS))
+      deps.counts.postponed++
+      return await requeue(deps.indexBackoff.nextDelayMs(deps.store.clock.now()))
     }
     const isInterrupted = isStop() && !(completion.error instanceof JobError)
     return await (isInterrupted ? requeue() : fail(deps, claimed, job, completion.error))

@@ -49,6 +49,8 @@ export interface RetryPolicy {
 }
 
 const MAX_BACKOFF_MS = 3_600_000
+const MIN_INDEX_WAIT_MS = 1_000
+const MAX_INDEX_WAIT_MS = 60_000
 const MAX_ERROR_LENGTH = 500
 const MAX_CAUSE_LENGTH = 200
 /** Depth limit for `cause` chains, which may be circular. */
@@ -70,6 +72,28 @@ export function findDelay(policy: RetryPolicy, attempts: number, error: unknown)
   if (attempts >= maxAttempts || jobError?.retry === false) return null
   if (jobError?.retryAfterMs !== undefined) return Math.max(0, jobError.retryAfterMs)
   return Math.min(backoffMs * 2 ** Math.min(attempts - 1, 32), Math.max(backoffMs, MAX_BACKOFF_MS))
+}
+
+/**
+ * Computes the delay of a worker's jobs that need an unfinished index. The delay is the time that
+ * the worker has been postponing jobs, so it doubles with each run of a job, up to one minute.
+ */
+export class IndexBackoff {
+  readonly #minMs: number
+  #since = 0
+  #lastDueAt = -Infinity
+
+  constructor(backoffMs: number) {
+    this.#minMs = Math.max(backoffMs, MIN_INDEX_WAIT_MS)
+  }
+
+  nextDelayMs(now: number): number {
+    // After a long gap, assume that the earlier index was finished.
+    if (now > this.#lastDueAt + MAX_INDEX_WAIT_MS) this.#since = now
+    const delayMs = Math.max(this.#minMs, Math.min(now - this.#since, MAX_INDEX_WAIT_MS))
+    this.#lastDueAt = now + delayMs
+    return delayMs
+  }
 }
 
 export function withFailure(before: Job, error: unknown, failedAt: number): Job {

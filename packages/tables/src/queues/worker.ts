@@ -26,6 +26,7 @@ import {
   type Finisher,
   type Handler,
 } from './delivery.ts'
+import { IndexBackoff } from './failures.ts'
 import type { JobStore } from './job-store.ts'
 import type { StoredJob } from './jobs.ts'
 import { IdleWorkerQueue } from './idle-worker-queue.ts'
@@ -94,11 +95,21 @@ export class Worker<Tables> {
     const settings = resolveWorkOptions(options)
     const { store, jobs, poisonGate, finisher, counts } = deps
     const retryTransient = (write: () => Promise<void>): Promise<void> => this.#retryWrite(write)
+    const indexBackoff = new IndexBackoff(settings.backoffMs)
     this.#store = store
     this.#jobs = jobs
     this.#poisonGate = poisonGate
     this.#settings = settings
-    this.#delivery = { ...settings, store, jobs, handler, finisher, counts, retryTransient }
+    this.#delivery = {
+      ...settings,
+      store,
+      jobs,
+      handler,
+      finisher,
+      counts,
+      indexBackoff,
+      retryTransient,
+    }
     this.#newClaimer = (lease) => new JobClaimer(deps, jobs.layout, lease, settings)
   }
 

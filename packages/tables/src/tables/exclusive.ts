@@ -13,7 +13,7 @@ import type { Store } from '../commit/store.ts'
  * lock and receives null instead of a signal.
  */
 export async function runExclusive<Result>(
-  { etcd, layout, clock }: Store,
+  { etcd, link, layout, clock }: Store,
   name: string,
   signal: AbortSignal,
   work: (held: AbortSignal | null) => Promise<Result>,
@@ -21,7 +21,12 @@ export async function runExclusive<Result>(
   const { lock } = coordination(etcd, { prefix: layout.locks, onError() {} })
   let working: Promise<Result> | undefined
   const hold = (): Promise<unknown> =>
-    lock(name, { signal }, (grant) => Promise.allSettled([(working ??= work(grant.signal))]))
+    lock(name, { signal }, (grant) => Promise.allSettled([(working ??= work(grant.signal))])).catch(
+      (error: unknown) => {
+        link.detectClosedServer(error)
+        throw error
+      },
+    )
   try {
     await retryTransient(clock, hold, signal)
   } catch (error) {

@@ -2,6 +2,7 @@
 import { until } from '@coracle/test-clock'
 import { expect, test } from 'vitest'
 import { JobError, queue, table } from '../../src/index.ts'
+import { IndexBackoff } from '../../src/queues/failures.ts'
 import { startBench } from '../support/virtual.ts'
 
 const OLD = { users: table<{ name: string }>(), jobs: queue<string>() }
@@ -60,6 +61,36 @@ test.each<[string, boolean, (error: unknown) => unknown]>([
     'db/: jobs of jobs are postponed until an index is ready',
   ])
   await Promise.all([db.close(), working])
+})
+
+test('jobs back off while an index is built, and the metrics count them', async () => {
+  const { open, clock, blockBuild } = await start()
+  const release = await blockBuild()
+  const db = open(NEW)
+  const startedAt: number[] = []
+  let isDone = false
+  const working = db.work('jobs', async (name) => {
+    if (name === 'plain') return
+    startedAt.push(clock.now)
+    await db.read(({ users }) => users.byName.get('ada'))
+    isDone = true
+  })
+  await clock.sleep(200_000)
+  const seconds = startedAt.slice(1).map((time, at) => (time - startedAt[at]!) / 1_000)
+  expect(seconds.map((each) => Math.round(Math.log2(each)))).toEqual([0, 0, 1, 2, 3, 4, 5, 6, 6])
+  expect(seconds.at(-1)).toBeCloseTo(60, 0)
+  expect(await db.metrics()).toContain('queue="jobs",outcome="postponed"} 10\n')
+  await release()
+  await clock.sleep(61_000)
+  expect(isDone).toBe(true)
+  await Promise.all([db.close(), working])
+})
+
+test('the backoff for an index is at least backoffMs, and starts again for a later build', () => {
+  const backoff = new IndexBackoff(5_000)
+  const delays = [0, 40_000, 80_000, 600_000].map((now) => backoff.nextDelayMs(now))
+  expect(delays).toEqual([5_000, 40_000, 60_000, 5_000])
+  expect(new IndexBackoff(90_000).nextDelayMs(0)).toBe(90_000)
 })
 
 test('a JobError counts as an attempt even if an unfinished index caused it', async () => {
