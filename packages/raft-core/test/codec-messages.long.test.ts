@@ -479,6 +479,14 @@ describe('a message from a newer version', () => {
   })
 })
 
+test.each([undefined, {}, { from: 'a' }, { to: 'b' }, { from: null, to: 'b' }])(
+  'decodeMessage throws if its second argument is %j',
+  (ends) => {
+    const encoded = encodeMessage(append([]))
+    expect(() => decodeMessage(encoded, ends as never)).toThrow('requires { from, to }')
+  },
+)
+
 describe('entries', () => {
   const first = entry(5, 2)
 

@@ -182,3 +182,37 @@ test.for<[bug: string, title: RegExp, error: RegExp, members: NonNullable<Change
   await vi.runAllTimersAsync()
   expect(String(await outcome)).toMatch(error)
 })
+
+test.each(['start rejects if the address is in use', 'reconnects to a peer'])(
+  'the test "%s" explains that transport() ignores its address',
+  async (title) => {
+    const bodies: (() => Promise<void>)[] = []
+    const running = new Map<Transport, string>()
+    let count = 0
+    transportConformance({
+      test: (name, body) => name.startsWith(title) && bodies.push(body),
+      floodMessages: 2_000,
+      async open() {
+        const network = memoryNetwork()
+        return {
+          transport(id) {
+            // The second transport of `a` can start, as it could on another port.
+            const inner = (id === 'a' && count > 0 ? memoryNetwork() : network).transport(id)
+            const transport = wrapTransport(inner, {
+              async [Symbol.asyncDispose]() {
+                running.delete(transport)
+                await inner.close()
+              },
+            })
+            running.set(transport, `port-${++count}`)
+            return transport
+          },
+          address: (transport) => running.get(transport)!,
+          async [Symbol.asyncDispose]() {},
+        }
+      },
+    })
+    await expect(bodies[0]!()).rejects.toThrow('must use its second argument')
+    expect(running.size).toBe(0)
+  },
+)

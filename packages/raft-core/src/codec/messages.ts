@@ -123,9 +123,13 @@ export function writeMessage(writer: Writer, message: Message): void {
 
 /**
  * Decodes a message, or returns null if the message type was added in a newer version. Entry and
- * command data are views into `bytes`. Invalid input always throws a {@link CodecError}.
+ * command data are views into `bytes`. Invalid bytes always throw a {@link CodecError}.
+ *
+ * The sender and receiver are not encoded. Pass them as `ends`, or this throws a TypeError.
  */
 export function decodeMessage(bytes: Uint8Array, ends: Ends): Message | null {
+  if (typeof ends?.from !== 'string' || typeof ends.to !== 'string')
+    throw new TypeError('decodeMessage requires { from, to }, because node IDs are not encoded')
   const reader = new Reader(bytes)
   const version = reader.u8()
   if (version === 0) throw new CodecError('a message has version 0')

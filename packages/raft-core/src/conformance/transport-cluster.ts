@@ -136,8 +136,18 @@ export class Cluster implements AsyncDisposable {
     const member = new Member(id, this.network.transport(id, address))
     this.#members.set(id, member)
     await member.start(optional)
+    if (address !== undefined) this.checkAddress(member.transport, address)
     this.#addresses.set(id, this.network.address(member.transport))
     return member
+  }
+
+  /** Throws if a started transport does not have the address that it was created for. */
+  checkAddress(transport: Transport, requested: string): void {
+    const actual = this.network.address(transport)
+    if (actual !== requested)
+      throw new Error(
+        `transport(id, address) must use its second argument: the test requested ${requested}, but the transport is at ${actual}`,
+      )
   }
 
   /** Gives every node the current peer list. */

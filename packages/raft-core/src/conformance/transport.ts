@@ -12,6 +12,7 @@ import {
   heartbeat,
   openCluster,
   rejection,
+  settled,
   type Cluster,
   type ClusterTest,
   type TransportNetwork,
@@ -71,9 +72,16 @@ function startTests(test: ClusterTest): void {
 
   test('start rejects if the address is in use', async (cluster) => {
     const second = cluster.network.transport('a', cluster.address('a'))
-    const reason = await rejection('listening twice on one address', second.start(NOOP_HANDLERS))
-    check(reason instanceof Error, 'the reason is not an Error')
-    await second[Symbol.asyncDispose]()
+    try {
+      const starting = second.start(NOOP_HANDLERS)
+      const [{ status }] = await settled('starting', Promise.allSettled([starting]))
+      if (status === 'fulfilled') cluster.checkAddress(second, cluster.address('a'))
+      const reason = await rejection('listening twice on one address', starting)
+      check(reason instanceof Error, 'the reason is not an Error')
+    } finally {
+      // A transport that is left listening would keep the test process alive.
+      await second[Symbol.asyncDispose]()
+    }
     await cluster.reached('b', 'a')
   })
 

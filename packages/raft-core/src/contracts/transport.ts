@@ -10,7 +10,8 @@ import type { GroupContext } from './group-context.ts'
  * The transport may drop any message, because Raft retries. Its queues must be bounded.
  *
  * Addressing, security, reconnection and batching are implementation-specific. The caller must
- * dispose the transport. After disposal, no messages are delivered and `send` is a no-op.
+ * dispose the transport. After disposal, no messages are delivered and `send` is a no-op. Disposal
+ * is idempotent, and is also allowed before `start`.
  *
  * To add behaviour to an existing transport, use `wrapTransport`.
  */
@@ -35,8 +36,9 @@ export interface Transport extends AsyncDisposable {
   readonly raftGroup?: GroupContext
 
   /**
-   * Starts listening and delivers incoming messages to `handlers`. Called once. Resolves when peers
-   * can reach this node. Rejects if listening fails, for example because the address is in use.
+   * Starts listening and delivers incoming messages to `handlers`. Resolves when peers can reach
+   * this node. Rejects if listening fails, for example because the address is in use. The transport
+   * must also reject a second call, and a call after disposal.
    */
   start(handlers: TransportHandlers): Promise<void>
 
@@ -48,13 +50,17 @@ export interface Transport extends AsyncDisposable {
    */
   setPeers(peers: readonly Peer[], untrusted?: readonly NodeId[]): void
 
-  /** Queues the message and returns immediately. Never throws, not even for an unknown peer. */
+  /**
+   * Queues the message and returns immediately. Never throws, not even for an unknown peer. Drops
+   * the message if the transport has not been started.
+   */
   send(message: Message): void
 
   /**
    * Streams a snapshot to `message.to`, separately from other messages so that heartbeats are never
    * delayed. Calls `open` at most once, when the peer's `onSnapshot` handler opens the stream, and
-   * sends no data before then. At most one transfer runs per peer.
+   * sends no data before then. The transport must reject a second concurrent transfer to the same
+   * peer, and a call after disposal.
    *
    * Resolves when the peer's handler resolves. Rejects if the handler rejects or the connection is
    * lost. If `open` or the stream fails, or the signal aborts, rejects with the original reason.
@@ -103,9 +109,9 @@ export interface TransportHandlers {
   readonly acceptsReordering?: boolean
   onMessage(message: Message): void
   /**
-   * Called when a peer wants to send a snapshot. To receive the data, call `open` once. The stream
-   * either delivers the data intact or throws. Resolve once the snapshot is stored, or reject to
-   * report a failure to the sender.
+   * Called when a peer wants to send a snapshot. To receive the data, call `open`. The transport
+   * must reject a second call of `open`. The stream either delivers the data intact or throws.
+   * Resolve once the snapshot is stored, or reject to report a failure to the sender.
    */
   onSnapshot(message: InstallSnapshot, open: OpenSnapshot): Promise<void>
   /**
