@@ -20,7 +20,7 @@ export interface Context {
 type Value = string | number | bigint | Uint8Array | null
 
 const MAX_RANDOM_BYTES = 1 << 20
-const DATE_FUNCTIONS = [
+export const DATE_FUNCTIONS: readonly string[] = [
   'date',
   'time',
   'datetime',
@@ -29,8 +29,9 @@ const DATE_FUNCTIONS = [
   'strftime',
   'timediff',
 ]
+export const TIME_ZONE_MODIFIER: RegExp = /^(localtime|utc)\b/i
 /** These depend on the history of the connection or on the build of SQLite, or leave the database. */
-const REJECTED = [
+export const REJECTED: readonly string[] = [
   'changes',
   'total_changes',
   'last_insert_rowid',
@@ -87,7 +88,7 @@ function callDateFunction(name: string, args: Value[], context: Context): Value 
   // SQLite also reads blobs as text, up to the first NUL character.
   const texts = args.map((arg) => String(arg instanceof Uint8Array ? Buffer.from(arg) : arg))
   for (const [at, text] of texts.entries()) {
-    if (at >= modifiersAt && /^(localtime|utc)\b/i.test(text))
+    if (at >= modifiersAt && TIME_ZONE_MODIFIER.test(text))
       throw new InvalidCommandError(
         `${name}() cannot use the member's time zone: all times are UTC`,
       )

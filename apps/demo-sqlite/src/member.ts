@@ -13,9 +13,10 @@ import {
   TRANSPORTS,
 } from '@coracle/demo-kit'
 import { bootstrapFromState, startNode } from '@coracle/raft-core'
+import { findImportWarnings } from './import-warnings.ts'
 import { encodeCommand, type Outcome, Sql } from './sql.ts'
-import { existingDatabase, SqliteStateMachine } from './state-machine.ts'
-import { parseScript, type Script } from './statements.ts'
+import { existingDatabase, InvalidCommandError, SqliteStateMachine } from './state-machine.ts'
+import { readScript, type Script } from './statements.ts'
 
 const config = JSON.parse(process.argv[2] ?? '') as MemberConfig & { readonly importFrom?: string }
 const { id, directory, importFrom } = config
@@ -25,6 +26,7 @@ mkdirSync(directory, { recursive: true })
 
 // The first member creates the cluster, once. The others start empty, and are added to it.
 if (importFrom !== undefined) {
+  for (const warning of findImportWarnings(importFrom)) console.warn(`  warning: ${warning}`)
   await using empty = openStorage()
   const address = `${listen.host}:${listen.port}`
   await bootstrapFromState(empty, {
@@ -55,14 +57,14 @@ await using node = await startNode({
 
 await using _ = await serve(config.httpPort, {
   async 'POST /execute'({ body, setHeader }) {
-    const { result } = await node.propose(encodeCommand(readScript(body)))
+    const { result } = await node.propose(encodeCommand(scriptOf(body)))
     if ('error' in result) throw new HttpError(400, result.error)
     setHeader('Changed-Rows', String(result.value.changes))
     return result.value.rows
   },
 
   async 'POST /query'({ body, signal }) {
-    const script = readScript(body)
+    const script = scriptOf(body)
     await node.read({ signal })
     try {
       return stateMachine.app.query(script)
@@ -81,12 +83,10 @@ await using _ = await serve(config.httpPort, {
 
 await runUntilStopped(node)
 
-function readScript(body: Buffer): Script {
-  const script = parseScript(String(body))
-  if (script !== undefined) return script
-  throw new HttpError(
-    400,
-    'send SQL, or {"sql": "...", "params": {"name": string, number or null}}; ' +
-      'send numbers beyond 2^53 or below 2^-52 as strings, and strings without NUL characters',
-  )
+function scriptOf(body: Buffer): Script {
+  try {
+    return readScript(body)
+  } catch (error) {
+    throw error instanceof InvalidCommandError ? new HttpError(400, error.message) : error
+  }
 }

@@ -117,6 +117,13 @@ export class Sql {
     }
   }
 
+  /** Evaluates a column's default as an insert into its table would, and throws if it is rejected. */
+  checkDefault(table: string, expression: string): void {
+    const { pureFunctions } = this.#explain(`INSERT INTO ${quote(table)} DEFAULT VALUES`)
+    const script = { sql: `SELECT (${expression}\n)` }
+    this.#run(script, { ...newContext(), pureFunctions }, (statement) => this.#rowsOf(statement))
+  }
+
   /** Hashes the schema and all rows, to compare members. */
   digest(): string {
     const hash = createHash('sha256')

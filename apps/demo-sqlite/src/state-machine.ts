@@ -45,6 +45,8 @@ export class SqliteStateMachine<
   readonly #temporary: string
   readonly #connect: (db: Database) => App
   #db: Database
+  /** Null if the next command must reload the schema. */
+  #isSchemaCurrent: (() => boolean) | null = null
   app: App
 
   constructor(path: string, connect: (db: Database) => App) {
@@ -68,12 +70,14 @@ export class SqliteStateMachine<
 
   apply(commands: readonly Command[]): readonly Result<Value>[] {
     return commands.map(({ index, data }) => {
-      this.#db.exec(BEGIN_COMMAND)
+      this.#begin()
       try {
         const value = this.app.execute(data)
         this.#db.exec(`UPDATE _raft SET applied = ${index}; COMMIT`)
         return { value }
       } catch (error) {
+        // The command may have changed the schema before it failed.
+        this.#isSchemaCurrent = null
         if (this.#db.isTransaction) this.#db.exec('ROLLBACK')
         if (!isSameOnEveryMember(error as Error)) throw error
         this.#db.exec(`UPDATE _raft SET applied = ${index}`)
@@ -103,6 +107,7 @@ export class SqliteStateMachine<
     for (const suffix of ['-wal', '-shm']) rmSync(this.path + suffix, { force: true })
     renameSync(received, this.path)
     this.#db = openDatabase(this.path)
+    this.#isSchemaCurrent = null
     this.app = this.#connect(this.#db)
     await using directory = await open(dirname(this.path))
     if (process.platform !== 'win32') await directory.sync()
@@ -110,6 +115,13 @@ export class SqliteStateMachine<
 
   [Symbol.dispose](): void {
     if (this.#db.isOpen) this.#db.close()
+  }
+
+  /** Reloading the schema takes far longer than a small write, so skip it if nothing has changed. */
+  #begin(): void {
+    if (this.#isSchemaCurrent?.()) return this.#db.exec('BEGIN')
+    this.#db.exec(BEGIN_COMMAND)
+    this.#isSchemaCurrent = trackSchema(this.#db)
   }
 }
 
@@ -156,6 +168,20 @@ function openDatabase(path: string, { isSnapshot = false } = {}): Database {
     COMMIT;
   `)
   return db
+}
+
+/** Returns a function that checks whether the schema and the planner's statistics are unchanged. */
+function trackSchema(db: Database): () => boolean {
+  // Any command or query can change the cached state of a virtual table, without a trace.
+  const virtual = "SELECT 1 FROM sqlite_schema WHERE type = 'table' AND NOT ifnull(rootpage, 0)"
+  if (db.prepare(virtual).get()) return () => false
+  const queries = [db.prepare('PRAGMA schema_version')]
+  if (hasTable(db, 'sqlite_stat1'))
+    queries.push(
+      db.prepare("SELECT group_concat(concat_ws(' ', tbl, idx, stat)) FROM sqlite_stat1"),
+    )
+  const before = queries.map((query) => JSON.stringify(query.get()))
+  return () => queries.every((query, at) => JSON.stringify(query.get()) === before[at])
 }
 
 function isSameOnEveryMember(error: Error & { errcode?: number }): boolean {

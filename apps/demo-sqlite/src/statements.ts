@@ -1,4 +1,5 @@
 /** Parses a request into statements, and gives each statement its parameters. */
+import { isUtf8 } from 'node:buffer'
 import { InvalidCommandError } from './state-machine.ts'
 
 /** One or more statements, and the values of their named parameters. */
@@ -16,6 +17,24 @@ export interface Statement {
 /** A string, a quoted name, a comment, a parameter, a word or any other character. */
 const TOKEN =
   /'[^']*'?|"[^"]*"?|`[^`]*`?|\[[^\]]*\]?|--[^\n]*|\/\*[^]*?(?:\*\/|$)|[:@$#?][\w$\P{ASCII}]+\(?|[\w$\P{ASCII}]+|[^]/gu
+
+/** Reads the body of a request, which may start with a byte order mark. */
+export function readScript(body: Uint8Array): Script {
+  const script = parseScript(new TextDecoder().decode(body))
+  // JSON can also contain half of a surrogate pair, as an escape sequence.
+  if (!isUtf8(body) || /\p{Surrogate}/u.test(script?.sql ?? ''))
+    throw new InvalidCommandError('the body is not valid UTF-8')
+  if (script === undefined)
+    throw new InvalidCommandError(
+      'send SQL, or {"sql": "...", "params": {"name": string, number or null}}; ' +
+        'send numbers beyond 2^53 or below 2^-52 as strings, and strings without NUL characters',
+    )
+  if (splitStatements(script).next().done)
+    throw new InvalidCommandError(
+      'the body has no statement; send a file with curl --data-binary, because -d joins its lines',
+    )
+  return script
+}
 
 /** Accepts plain SQL, or JSON with `sql` and `params`. Returns undefined for any other JSON. */
 export function parseScript(text: string): Script | undefined {

@@ -57,6 +57,8 @@ test('/execute returns the rows as its body, and the number of changed rows in a
   const response = await fetch(`${cluster.url('n1')}/execute`, { method: 'POST', body })
   expect(await response.json()).toEqual([{ sum: 3 }])
   expect(response.headers.get('Changed-Rows')).toBe('2')
+  const rejected = await fetch(response.url, { method: 'POST', body: '-- no statement' })
+  expect(rejected.status).toBe(400)
 })
 
 test(

@@ -2,7 +2,7 @@ import { DatabaseSync } from '@photostructure/sqlite'
 import { describe, expect, onTestFinished, test, vi } from 'vitest'
 import { type Outcome, Sql } from '../src/sql.ts'
 import { InvalidCommandError } from '../src/state-machine.ts'
-import { parseScript, type Script } from '../src/statements.ts'
+import { parseScript, readScript, type Script } from '../src/statements.ts'
 
 const prepared = vi.hoisted((): string[] => [])
 
@@ -64,6 +64,27 @@ describe('parameters', () => {
   test.each(['9007199254740991', '0', '-0.5', '"😀"', 'null'])(
     'the value %s is accepted',
     (value) => expect(parse(value)?.params).toEqual({ n: JSON.parse(value) }),
+  )
+})
+
+describe('request bodies', () => {
+  test.each([
+    Buffer.from("SELECT 'José'", 'latin1'),
+    Buffer.from('{"sql": "SELECT :n", "params": {"n": "José"}}', 'latin1'),
+    Buffer.from('\ufeffSELECT 1', 'utf16le'),
+    Buffer.from(`{"sql": "SELECT '\\ud800'"}`),
+  ])('body %$ is rejected because it is not UTF-8', (body) => {
+    expect(() => readScript(body)).toThrow('not valid UTF-8')
+  })
+
+  test.each(['', ' ;\n;', '-- comment SELECT 1;', '/* comment */', '{"sql": ""}'])(
+    'the body %j is rejected because it has no statement',
+    (body) => expect(() => readScript(Buffer.from(body))).toThrow('no statement'),
+  )
+
+  test.each(["SELECT 'é😀'", `{"sql": "SELECT 'é😀'"}`])(
+    'the body %s may start with a byte order mark',
+    (body) => expect(readScript(Buffer.from(`\ufeff${body}`)).sql).toBe("SELECT 'é😀'"),
   )
 })
 

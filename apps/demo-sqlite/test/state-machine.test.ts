@@ -14,9 +14,9 @@ import { join } from 'node:path'
 import type { StateMachine } from '@coracle/raft-core'
 import { stateMachineConformance } from '@coracle/raft-core/conformance'
 import { DatabaseSync } from '@photostructure/sqlite'
-import { afterAll, describe, expect, test } from 'vitest'
+import { afterAll, describe, expect, test, vi } from 'vitest'
 import { encodeCommand, type Outcome, Sql } from '../src/sql.ts'
-import { existingDatabase, SqliteStateMachine } from '../src/state-machine.ts'
+import { BEGIN_COMMAND, existingDatabase, SqliteStateMachine } from '../src/state-machine.ts'
 import { parseScript } from '../src/statements.ts'
 
 const directory = mkdtempSync(join(tmpdir(), 'demo-sqlite-'))
@@ -235,6 +235,27 @@ test('a restored member plans a join like a member that dropped an analyzed inde
   const sql = 'CREATE TABLE t AS SELECT users.name FROM users JOIN plans ON plans.name = users.plan'
   for (const machine of [running, restored]) expect(machine.run(sql)).toHaveProperty('value')
   expect(restored.app.digest()).toBe(running.app.digest())
+})
+
+test.each([
+  ['INSERT INTO t VALUES (2); UPDATE t SET n = 3', 0],
+  ['CREATE INDEX j ON t (n)', 1],
+  ['CREATE INDEX j ON t (n); SELECT nonsense', 1],
+  ["UPDATE sqlite_stat1 SET stat = '1000 1'", 1],
+  ['CREATE VIRTUAL TABLE search USING fts5(text)', 3],
+])('after %s, three writes reload the schema %i times', (first, reloads) => {
+  const exec = vi.fn<(sql: string) => void>()
+  using machine = new SqliteStateMachine(join(mkdtempSync(join(directory, 'm')), 'db'), (db) => {
+    db.exec('CREATE TABLE t (n); CREATE INDEX i ON t (n); INSERT INTO t VALUES (1); ANALYZE')
+    const original = db.exec.bind(db)
+    Object.defineProperty(db, 'exec', { value: exec.mockImplementation(original) })
+    return { execute: (command) => original(String(command)) }
+  })
+  const insert = 'INSERT INTO t VALUES (1)'
+  const commands = [first, insert, insert, insert]
+  machine.apply(commands.map((sql, at) => ({ index: at + 1, term: 1, data: Buffer.from(sql) })))
+  // The first command always reloads the schema.
+  expect(exec.mock.calls.filter(([sql]) => sql === BEGIN_COMMAND)).toHaveLength(1 + reloads)
 })
 
 test('a restore replaces the target of a symbolic link', async () => {
