@@ -93,9 +93,17 @@ async function runTypeDoc(pages) {
       project.removeReflection(method)
     for (const { route, names } of pages.filter(({ task }) => task !== null))
       keepExportOrder(project.getChildByName([route]), names)
+    linkAcrossPages(project)
     await typedoc.generateOutputs(project)
   }
   if (typedoc.logger.hasErrors()) throw new Error('TypeDoc failed: see its messages above')
+}
+
+/** TypeDoc resolves a link to another page only if the comment's file imports the target. */
+function linkAcrossPages(project) {
+  const parts = Object.values(project.reflections).flatMap(({ comment }) => comment?.summary ?? [])
+  for (const part of parts.filter(({ tag, target }) => tag === '@link' && target === undefined))
+    part.target = project.children.map((page) => page.getChildByName(part.text)).find(Boolean)
 }
 
 /** Replaces TypeDoc's alphabetical groups, so that a task's page begins with its entry function. */

@@ -149,6 +149,9 @@ export function bootstrapMembership(peers: readonly Peer[]): Membership {
 /**
  * One step of a membership change. All steps in a request are applied atomically. Joint consensus
  * is used if more than one voter changes (§6).
+ *
+ * Pass the steps to {@link RaftNode.changeMembership}. To add or replace a member, prefer
+ * {@link StartedNode.addMember} and {@link RaftNode.replaceMember}, which wait for it to catch up.
  */
 export type MembershipChange =
   /**
