@@ -2,20 +2,18 @@ import type { GroupMember } from '../contracts/group-context.ts'
 import type { Storage } from '../contracts/storage.ts'
 import { runAfter } from '../environment.ts'
 import { LostLogError, RaftError } from '../errors.ts'
-import { GroupTransport } from '../groups/group-transport.ts'
-import { formatReplicaId, processOf } from '../groups/replica-id.ts'
-import type { Message } from '../messages.ts'
+import { formatReplicaId } from '../groups/replica-id.ts'
 import { RECOVERY_TERM_STEP } from '../node/recover-cluster.ts'
 import { CLUSTER_ID_INDEX } from '../protocol/cluster-id.ts'
-import { bootstrapMembership, type NodeId, type Peer, ORIGIN } from '../types.ts'
-import { inGroup, namesGroup } from '../warnings.ts'
+import { type NodeId, type Peer, ORIGIN } from '../types.ts'
+import { inGroup } from '../warnings.ts'
 import type { HostContext } from './context.ts'
-import type { GroupOptions, HostedGroup, Move } from './contract.ts'
-import { leaderPriorityOf } from './leader-priority.ts'
+import type { HostedGroup, Move } from './contract.ts'
 import { effectError } from './effects.ts'
-import { ancestorsAfter, drawIdentity, initialIdentity } from './identity.ts'
+import { ancestorsAfter, drawIdentity } from './identity.ts'
 import { asCreated, asRemoved, type GroupRecord, hasPendingWork, isUnloaded } from './records.ts'
 import type { ReplicaState, Report } from './reports.ts'
+import { Run } from './run.ts'
 import { readStoredView } from './stored-view.ts'
 import { type View, viewOf } from './view.ts'
 
@@ -24,24 +22,11 @@ const MAX_RETRY_MS = 60_000
 const ROLLED_BACK =
   'this replica is an old copy. The host rebuilds the group once all processes in peers respond'
 
-const UNLOADED =
-  'the call had no effect, because the host has unloaded this replica. Call get again'
-
-interface Run<Group> {
-  readonly transport: GroupTransport
-  readonly stopping: AbortController
-  readonly started: Promise<Group>
-  /** Resolves when the group has stopped, and its transport and storage are closed. */
-  readonly ended: Promise<void>
-}
-
 /** This process's replica of one group name, through all its generations. Runs, restarts and deletes it. */
 export class Replica<Group extends HostedGroup> {
   readonly name: string
   record: GroupRecord
   hasStorage: boolean
-  /** Set while the replica is running. */
-  group: Group | null = null
   /** The latest failure, until the replica has started again. */
   failure: RaftError | null = null
   /** Set when a report suggests that the next poll should not wait. */
@@ -79,21 +64,26 @@ export class Replica<Group extends HostedGroup> {
   }
 
   get isPaused(): boolean {
-    return this.#run?.transport.pausing?.isPaused ?? false
+    return this.#run?.isPaused ?? false
   }
 
   /** Whether the replica is starting or running. */
   get isStarted(): boolean {
-    return this.#run?.stopping.signal.aborted === false
+    return this.#run?.signal.aborted === false
   }
 
   get isUnloaded(): boolean {
     return isUnloaded(this.record, this.#context.unloadEpoch)
   }
 
+  /** Null unless the replica is running. */
+  get group(): Group | null {
+    return this.#run?.group ?? null
+  }
+
   /** Null unless the node is running. */
   get member(): GroupMember | null {
-    return this.group && (this.#run?.transport.member ?? null)
+    return this.#run?.member ?? null
   }
 
   /** Whether the replica has failed or is rolled back, and is not starting. */
@@ -246,9 +236,7 @@ export class Replica<Group extends HostedGroup> {
   async stop(cause?: RaftError): Promise<void> {
     this.#context.shared.pacer.cancel(this.name)
     const { member } = this
-    this.#run?.stopping.abort(
-      new RaftError('STOPPED', inGroup(this.name, 'the replica was stopped')),
-    )
+    this.#run?.stop(new RaftError('STOPPED', inGroup(this.name, 'the replica was stopped')))
     if (cause !== undefined) member?.stop(cause)
     await this.#run?.ended
     this.#cancelRetry?.()
@@ -258,42 +246,29 @@ export class Replica<Group extends HostedGroup> {
   /** Stops the replica when the host stops, after any change in progress. */
   async close(): Promise<void> {
     this.#run?.transport.pausing?.allowLeaving()
-    this.#run?.stopping.abort(this.#context.signal.reason)
+    this.#run?.stop(this.#context.signal.reason)
     await this.#lastChange
     await this.stop()
   }
 
   /** Starts the node, unless it is running or starting. `get` has the outcome. */
   start(contacts?: readonly Peer[]): void {
-    const { founders, isRolledBack, recovery } = this.record
+    const { isRolledBack, recovery } = this.record
     if (this.#run !== null || isRolledBack === true || recovery !== undefined) return
-    const { shared } = this.#context
-    shared.pacer.cancel(this.name)
+    const { pacer, environment } = this.#context.shared
+    pacer.cancel(this.name)
     this.#cancelRetry?.()
     this.#cancelRetry = null
-    const transport = new GroupTransport(this.name, shared, this.record.generation)
-    transport.admits = (message) => this.#admits(message, transport.member)
-    if (this.#context.unloadEpoch !== undefined)
-      transport.raftGroup.unloading = { users: [], error: null }
     this.#log = undefined
-    const stopping = new AbortController()
-    const storage = this.#openStorage()
-    const first = founders
-      ? { membership: bootstrapMembership(founders) }
-      : contacts && { contacts }
-    const starting = this.#startNode({ ...first, transport, storage, signal: stopping.signal })
-    const ended = this.#watch(starting, stopping.signal, async () => {
-      this.#view = this.view
-      await transport.close()
-      await storage[Symbol.asyncDispose]()
-    }).finally(() => stopping.abort())
-    const started = starting.catch(async () => {
-      await ended
-      throw this.failure ?? stopping.signal.reason
+    const startMs = environment.now()
+    const run: Run<Group> = new Run(this.#context, this, contacts, {
+      onStart: () => (this.failure = null),
+      onEnd: (cause, isRemoved) => {
+        if (environment.now() - startMs > MAX_RETRY_MS) this.#retryMs = MIN_RETRY_MS
+        this.#handleEnd(run, cause, isRemoved)
+      },
     })
-    // The host reports the failure itself, so a caller need not.
-    started.catch(() => {})
-    this.#run = { transport, stopping, started, ended }
+    this.#run = run
     this.#context.onRun(this.name, true)
   }
 
@@ -328,38 +303,20 @@ export class Replica<Group extends HostedGroup> {
     })
     try {
       return await run?.started
-    } catch (error) {
-      if (!(error instanceof RaftError) || error !== run?.stopping.signal.reason) throw error
-      // A change, such as a deletion, has interrupted the start.
+    } catch {
+      // The host has reported the failure, unless a change, such as a deletion, has interrupted the start.
+      await run?.ended
+      if (this.failure !== null) throw this.failure
       return await this.get()
     }
   }
 
-  /** Whether the replica is paused, has applied its whole log, and has no user and no pending work. */
   mayUnload(): boolean {
-    const { member, group, name, record } = this
-    if (member === null || !this.isPaused || !member.isQuiet() || hasPendingWork(record))
-      return false
-    const { appliedIndex, lastIndex, membership } = member.raft
-    if (appliedIndex < Math.max(lastIndex, CLUSTER_ID_INDEX) || membership.outgoing.length > 0)
-      return false
-    if (this.#context.shared.pacer.has(name)) return false
-    try {
-      const users = this.#run?.transport.raftGroup.unloading?.users ?? []
-      return !users.some((isInUse) => isInUse()) && !group?.isInUse?.()
-    } catch (error) {
-      this.#context.warn(inGroup(name, `it stays loaded, because isInUse failed: ${String(error)}`))
-      return false
-    }
+    return !hasPendingWork(this.record) && this.#run?.mayUnload() === true
   }
 
-  /** Closes a paused replica without waking its group. The node rejects requests from this call on. */
   async unload(): Promise<void> {
-    const { raftGroup, pausing, member } = this.#run?.transport ?? {}
-    if (raftGroup?.unloading)
-      raftGroup.unloading.error = new RaftError('UNAVAILABLE', inGroup(this.name, UNLOADED))
-    pausing?.allowLeaving()
-    await Promise.all([this.stop(), member?.close()])
+    await this.#run?.unload()
     const unloadedIn = this.#context.unloadEpoch
     await this.save({ ...this.record, identity: this.view, founders: undefined, unloadedIn })
   }
@@ -380,80 +337,10 @@ export class Replica<Group extends HostedGroup> {
     return this.#context.disk.group(this.name, { createIfMissing: false })
   }
 
-  /**
-   * A node without committed entries follows any leader that names it. Its log would then belong to
-   * another group than its record.
-   */
-  #admits(message: Message, member: GroupMember | null): boolean {
-    const own = this.record.identity
-    const raft = member?.raft
-    if (own?.id === undefined || raft === undefined || raft.commitIndex >= CLUSTER_ID_INDEX)
-      return true
-    // A process without a host cannot report its identity.
-    if (this.#context.shared.links.get(processOf(message.from))?.monitor.kind !== 'host')
-      return true
-    const cluster = 'clusterId' in message ? message.clusterId : undefined
-    const voters = 'initialVoters' in message ? message.initialVoters : undefined
-    if (cluster !== undefined && (cluster === own.cluster || cluster === raft.clusterId))
-      return true
-    return voters === undefined ? cluster === undefined : initialIdentity(voters) === own.id
-  }
-
-  async #startNode(
-    own: Pick<GroupOptions, 'transport' | 'storage' | 'signal' | 'membership' | 'contacts'>,
-  ): Promise<Group> {
-    const { id, nodeOptions, options, warn } = this.#context
-    const { address } = this.#context.self()
-    const group = await options.start(
-      {
-        ...nodeOptions,
-        id: this.id,
-        address,
-        // A replica without data learns its leader's address from the leader.
-        contacts: [{ id: this.id, address }],
-        leaderPriority: leaderPriorityOf(this.name, id),
-        onWarning: (message) =>
-          warn(namesGroup(this.name, message) ? message : inGroup(this.name, message)),
-        ...own,
-      },
-      this.name,
-    )
-    if (typeof group?.node?.close !== 'function')
-      throw new TypeError('start must resolve with an object that has a node, such as { node }')
-    if ((own.transport as GroupTransport).member !== null) return group
-    await closeGroup(group)
-    throw new TypeError('start must pass its options to startNode or startKvStore')
-  }
-
-  /** Waits until the run ends, releases its resources, and reacts to the cause. */
-  async #watch(
-    starting: Promise<Group>,
-    signal: AbortSignal,
-    release: () => Promise<void>,
-  ): Promise<void> {
-    const { environment } = this.#context.shared
-    const startMs = environment.now()
-    let cause: Error | null = null
-    let isRemoved = false
-    try {
-      const group = await starting
-      this.group = group
-      this.failure = null
-      cause = await new Promise<Error | null>((resolve) => {
-        if (signal.aborted) resolve(null)
-        signal.addEventListener('abort', () => resolve(null))
-        group.node.stopped.then(resolve, resolve)
-      })
-      this.group = null
-      isRemoved = cause instanceof RaftError && cause.code === 'REMOVED'
-      await closeGroup(group)
-    } catch (error) {
-      cause ??= error as Error
-    }
-    await release().catch((error: Error) => (cause ??= error))
+  #handleEnd({ signal }: Run<Group>, cause: Error | null, isRemoved: boolean): void {
+    this.#view = this.view
     this.#run = null
     this.#context.onRun(this.name, false)
-    if (environment.now() - startMs > MAX_RETRY_MS) this.#retryMs = MIN_RETRY_MS
     if (!signal.aborted) return isRemoved ? this.#handleRemoval() : this.#handleStop(cause)
     if (cause !== null && cause !== signal.reason && !isRemoved)
       this.#context.warn(inGroup(this.name, `it failed while it was stopping (${String(cause)})`))
@@ -522,8 +409,4 @@ export class Replica<Group extends HostedGroup> {
     })
     this.#retryMs = Math.min(2 * this.#retryMs, MAX_RETRY_MS)
   }
-}
-
-function closeGroup(group: HostedGroup): Promise<void> {
-  return group.close === undefined ? group.node.close() : group.close()
 }

@@ -115,7 +115,7 @@ test('a start without unloading makes the next start load every replica', async 
 
 /** Release 0.8 ignores the call `positions`. */
 const isPositionsCall = (message: Message): boolean =>
-  'groups' in message && Buffer.from(message.groups).includes('"positions"')
+  'groups' in message && new TextDecoder().decode(message.groups).includes('"positions"')
 
 describe.each<[string, Options, (message: Message) => boolean]>([
   ['unload', UNLOAD, () => false],
@@ -210,7 +210,7 @@ describe('maxLoadedGroups', () => {
     for (const name of hosts.at('a').list()) {
       const chunks: Uint8Array[] = []
       for await (const chunk of hosts.at('a').backup(name)) chunks.push(chunk)
-      expect(Buffer.concat(chunks).includes(`"${name}"`)).toBe(true)
+      expect(chunks.map((chunk) => new TextDecoder().decode(chunk)).join('')).toContain(`"${name}"`)
     }
     expect([running.peak, hosts.at('a').status().groups]).toEqual([2, NAMES.length])
   })
