@@ -1,5 +1,6 @@
 /** Generates self-signed certificates, so that tests do not need key files. */
 import { generateKeyPairSync, sign } from 'node:crypto'
+import { once } from 'node:events'
 import { syncBuiltinESMExports } from 'node:module'
 import { isIPv6 } from 'node:net'
 import tls from 'node:tls'
@@ -79,6 +80,21 @@ function toName(commonNames: string | readonly string[]): Name {
       ])
     }),
   )
+}
+
+/** Connects twice to a local port, and returns whether the server resumed the first TLS session. */
+export async function resumesSession(
+  port: number,
+  options: tls.ConnectionOptions,
+): Promise<boolean> {
+  const target = { host: '127.0.0.1', port, ...options }
+  const first = tls.connect(target).resume()
+  const [session] = (await once(first, 'session')) as [Buffer]
+  const second = tls.connect({ ...target, session })
+  await once(second, 'secureConnect')
+  const isResumed = second.isSessionReused()
+  for (const socket of [first, second]) socket.destroy()
+  return isResumed
 }
 
 /** Makes Node reject every IPv6 address in a certificate, as release 24.18 does, until disposal. */

@@ -7,7 +7,7 @@ import {
   type TLSSocket,
 } from 'node:tls'
 import { omitUndefined } from '@coracle/raft-core/checks'
-import { applyPartialChains } from '@coracle/raft-core/transport'
+import { applyPartialChains, withoutResumption } from '@coracle/raft-core/transport'
 import type { ListenAddress } from './listen-addresses.ts'
 import { detectTls } from './http2/preface.ts'
 import type { GrpcLimits, GrpcServerOptions } from './options.ts'
@@ -65,7 +65,7 @@ export async function listen(address: ListenAddress, options: ListenOptions): Pr
     port,
     setSecureContext(changed) {
       if (secure === null) return
-      secure.setSecureContext(changed)
+      secure.setSecureContext(restrictResumption(changed, options))
       applyPartialChains(secure, changed)
     },
     close: () => new Promise((resolve) => server.close(() => resolve())),
@@ -79,7 +79,7 @@ function secureServer(options: ListenOptions): TlsServer {
   const { limits, checkClient, onConnection, onRefused } = options
   const server = createSecureServer({
     minVersion: 'TLSv1.2',
-    ...omitUndefined(options.tls ?? {}),
+    ...omitUndefined(restrictResumption(options.tls ?? {}, options)),
     ALPNProtocols: ['h2', 'http/1.1'],
     handshakeTimeout: limits.handshakeTimeoutMs,
   })
@@ -100,6 +100,11 @@ function secureServer(options: ListenOptions): TlsServer {
       (error: unknown) => refuse(error instanceof Error ? error : new Error(String(error)), socket),
     )
   })
+}
+
+/** A listener that requests client certificates must verify them on every connection. */
+function restrictResumption(context: TlsOptions, { tls }: ListenOptions): TlsOptions {
+  return tls?.requestCert ? withoutResumption(context) : context
 }
 
 /** Resolves with the bound port; null for a Unix socket. */

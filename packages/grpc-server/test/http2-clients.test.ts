@@ -18,7 +18,7 @@ import { until } from '@coracle/tooling-test-support'
 import { afterEach, describe, expect, onTestFinished, test, vi } from 'vitest'
 import { FrameType } from '../src/http2/frames.ts'
 import { type Call, type GrpcLimits, type GrpcServer, grpcServer } from '../src/index.ts'
-import { certify } from '@coracle/tooling-test-support/certificates'
+import { certify, resumesSession } from '@coracle/tooling-test-support/certificates'
 import { bytes, data, frame, headers, message, rawClient } from './raw-client.ts'
 
 const servers: GrpcServer[] = []
@@ -567,6 +567,22 @@ describe('TLS', () => {
     const { server: plain } = await startServer()
     expect(() => plain.setSecureContext(renewed)).toThrow(TypeError)
   })
+
+  test.each([
+    ['TLSv1.2', true],
+    ['TLSv1.3', true],
+    ['TLSv1.3', false],
+  ] as const)(
+    'resumes %s sessions only without client certificates (requestCert: %s)',
+    async (maxVersion, requestCert) => {
+      const tls = { ...identity, ca: identity.cert }
+      const { server } = await startServer({}, { tls: { ...tls, requestCert } })
+      const port = Number(server.addresses[0]?.split(':').at(-1))
+      expect(await resumesSession(port, { ...tls, maxVersion })).toBe(!requestCert)
+      server.setSecureContext(tls)
+      expect(await resumesSession(port, { ...tls, maxVersion })).toBe(!requestCert)
+    },
+  )
 
   test('is enabled per listener address', async () => {
     const listen = ['127.0.0.1:0', 'http://127.0.0.1:0', 'https://127.0.0.1:0']

@@ -5,7 +5,7 @@ import type { DetailedPeerCertificate, PeerCertificate } from 'node:tls'
 import { until } from '@coracle/tooling-test-support'
 import { status } from '@grpc/grpc-js'
 import { expect, onTestFinished, test, vi } from 'vitest'
-import { certify } from '@coracle/tooling-test-support/certificates'
+import { certify, resumesSession } from '@coracle/tooling-test-support/certificates'
 import { call, hello, refusals, startNode, vacantAddress } from './nodes.ts'
 
 const identity = certify('b', '127.0.0.1')
@@ -40,6 +40,16 @@ test('does not evict an established TLS peer at the connection limit', async () 
   expect(refusals(node)).toContain('the limit of 1 connections is reached')
   expect(peer.events).toMatchObject([{ type: 'peer-connected' }])
 })
+
+test.each(['TLSv1.2', 'TLSv1.3'] as const)(
+  'a %s session cannot be resumed, which would skip the check of its certificate',
+  async (maxVersion) => {
+    const node = await startNode('b', { tls })
+    expect(await resumesSession(node.port, { ...tls, maxVersion })).toBe(false)
+    node.transport.renewTls(tls)
+    expect(await resumesSession(node.port, { ...tls, maxVersion })).toBe(false)
+  },
+)
 
 test('an IP address is not sent as the server name', async () => {
   const names: unknown[] = []

@@ -3,7 +3,7 @@ import { get } from 'node:https'
 import type { DetailedPeerCertificate, PeerCertificate } from 'node:tls'
 import { until } from '@coracle/tooling-test-support'
 import { expect, onTestFinished, test, vi } from 'vitest'
-import { certify } from '@coracle/tooling-test-support/certificates'
+import { certify, resumesSession } from '@coracle/tooling-test-support/certificates'
 import { call, hello, refusals, startNode, vacantAddress } from './nodes.ts'
 
 const identity = certify('b', '127.0.0.1')
@@ -51,6 +51,16 @@ test('does not evict an established TLS peer at the connection limit', async () 
   expect(refusals(node)).toContain('the limit of 1 connections is reached')
   expect(peer.events).toMatchObject([{ type: 'peer-connected' }])
 })
+
+test.each(['TLSv1.2', 'TLSv1.3'] as const)(
+  'a %s session cannot be resumed, which would skip the check of its certificate',
+  async (maxVersion) => {
+    const node = await startNode('b', { tls })
+    expect(await resumesSession(node.port, { ...tls, maxVersion })).toBe(false)
+    node.transport.renewTls(tls)
+    expect(await resumesSession(node.port, { ...tls, maxVersion })).toBe(false)
+  },
+)
 
 test('a TLS port also serves HTTP', async () => {
   const server = createServer((_request, response) => response.end('hello'))

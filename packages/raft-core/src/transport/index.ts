@@ -33,5 +33,6 @@ export {
   inboundTls,
   mergeTls,
   outboundTls,
+  withoutResumption,
 } from './tls-options.ts'
 export { Calling } from './deprecated.ts'

@@ -17,6 +17,7 @@ import {
   checkRenewal,
   checkTlsTypes,
   findTlsMistake,
+  inboundTls,
   mergeTls,
   type PeerTls,
 } from './tls-options.ts'
@@ -190,7 +191,7 @@ class PeerTransport<Tls extends PeerTls> implements NetworkTransport<Tls> {
     const tls = mergeTls(this.#options.tls, renewal)
     // Validate first, so that an invalid certificate has no effect.
     this.#wire.checkTls(tls)
-    this.#inbound?.setSecureContext(tls)
+    this.#inbound?.setSecureContext(inboundTls(tls))
     this.#options.tls = tls
   }
 

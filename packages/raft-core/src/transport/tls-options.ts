@@ -23,6 +23,7 @@ export interface PeerTls extends KeyPair {
   readonly ca?: unknown
   readonly requestCert?: boolean
   readonly rejectUnauthorized?: boolean
+  readonly secureOptions?: number | undefined
   readonly servername?: string
   readonly verifyCallerHost?: boolean
   readonly checkCaller?: unknown
@@ -100,6 +101,19 @@ function overlay<Options extends KeyPair>(current: Options, renewal: Options): O
   return { ...Object.fromEntries(kept), ...omitUndefined(renewal) }
 }
 
+/** OpenSSL's option. Node's servers have no session cache, so only tickets can resume a session. */
+const SSL_OP_NO_TICKET = 0x4000
+
+/**
+ * Disables session resumption on a TLS server. A resumed session inherits the result of its first
+ * handshake, so it would stay authorized after a certificate in the client's chain has expired.
+ *
+ * @internal
+ */
+export function withoutResumption<Tls extends Pick<PeerTls, 'secureOptions'>>(tls: Tls): Tls {
+  return { ...tls, secureOptions: (tls.secureOptions ?? 0) | SSL_OP_NO_TICKET }
+}
+
 /**
  * Returns the options for Node's TLS server.
  *
@@ -107,7 +121,7 @@ function overlay<Options extends KeyPair>(current: Options, renewal: Options): O
  */
 export function inboundTls<Tls extends PeerTls>(tls: Tls): Tls {
   return {
-    ...omitUndefined(tls),
+    ...withoutResumption(omitUndefined(tls) as Tls),
     // Node would disable mutual TLS for every value except `true`, including null and 'true'.
     requestCert: tls.requestCert !== false,
     rejectUnauthorized: tls.rejectUnauthorized !== false,
