@@ -58,6 +58,13 @@ export interface GrpcServerOptions {
    * certain codes. Default: DEADLINE_EXCEEDED.
    */
   readonly deadlineStatus?: Status
+  /**
+   * Until this promise resolves, the server does not complete the HTTP/2 handshake, so gRPC clients
+   * use their other servers. A client that sends a request without waiting for the handshake is
+   * served. Up to 1,000 connections wait; the oldest is then closed. Must not reject. Default: the
+   * server is ready immediately.
+   */
+  readonly ready?: Promise<unknown>
   readonly limits?: Partial<GrpcLimits>
 }
 
@@ -160,6 +167,8 @@ export function checkOptions(options: GrpcServerOptions): void {
     if (options[name] !== undefined && options[name] !== null) checkFunction(name, options[name])
   // An async function never returns false, so every connection would be admitted.
   if (types.isAsyncFunction(options.admit)) throw new TypeError('admit must not be async')
+  if (options.ready !== undefined && !types.isPromise(options.ready))
+    throw new TypeError('ready must be a promise')
   if (options.deadlineStatus !== undefined) checkStatus('deadlineStatus', options.deadlineStatus)
 }
 

@@ -10,6 +10,7 @@ import { Connection, type ConnectionContext } from './connection/connection.ts'
 import { detectProtocol } from './http2/preface.ts'
 import { type Listener, listen } from './listener.ts'
 import { checkOptions, type GrpcServerOptions, resolveLimits } from './options.ts'
+import { WaitingConnections } from './waiting-connections.ts'
 
 export interface GrpcServer extends AsyncDisposable {
   /** The bound addresses: `host:port` with the actual port; Unix sockets as given. */
@@ -59,6 +60,8 @@ class Server implements GrpcServer {
   readonly #sockets = new Set<Socket>()
   readonly #connections = new Set<Connection>()
   readonly #timeoutCheck: NodeJS.Timeout
+  /** Null once the server is ready. */
+  #waiting: WaitingConnections | null = null
   #stopped: Promise<void> | null = null
 
   constructor(options: GrpcServerOptions) {
@@ -82,6 +85,16 @@ class Server implements GrpcServer {
       Math.max(5, Math.min(10_000, shortest / 4)),
     )
     this.#timeoutCheck.unref()
+    if (options.ready !== undefined) this.#holdConnectionsUntil(options.ready)
+  }
+
+  #holdConnectionsUntil(ready: Promise<unknown>): void {
+    const waiting = new WaitingConnections((socket, received) => this.#serve(socket, received))
+    this.#waiting = waiting
+    void ready.finally(() => {
+      this.#waiting = null
+      waiting.serveAll()
+    })
   }
 
   async listen(addresses: readonly string[]): Promise<void> {
@@ -113,7 +126,11 @@ class Server implements GrpcServer {
       return
     }
     detectProtocol(socket, this.#context.limits.handshakeTimeoutMs, {
-      http2: (rest) => this.#serve(socket, rest),
+      http2: (rest) => {
+        if (this.#waiting === null) this.#serve(socket, rest)
+        else if (this.#stopped === null) this.#waiting.add(socket, rest)
+        else socket.destroy()
+      },
       other: () => {
         if (this.#options.onHttp1 === undefined) socket.destroy()
         else this.#options.onHttp1(socket)
@@ -164,6 +181,7 @@ class Server implements GrpcServer {
 
   async #stop(): Promise<void> {
     const closed = this.#listeners.map((listener) => listener.close())
+    this.#waiting?.closeAll()
     for (const connection of this.#connections) connection.goAway()
     const terminate = setTimeout(() => this.#terminate(), this.#context.limits.shutdownTimeoutMs)
     await Promise.all([...closed, ...[...this.#sockets].map(closing)])

@@ -20,6 +20,8 @@ export interface Call {
    * responses are dropped.
    */
   readonly cancelled: boolean
+  /** The size of the request message after decompression. 0 for a bidirectional stream. */
+  readonly requestBytes?: number
   /** The first value of a metadata field; `name` is in lower case. */
   metadata(name: string): string | undefined
   /** The decoded value of a binary field, whose name ends in `-bin`. */

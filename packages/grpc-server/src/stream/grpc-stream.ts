@@ -36,6 +36,7 @@ export class GrpcStream implements DuplexCall, Http2Stream {
   readonly head: RequestHead
   readonly deadline: number | null
   cancelled = false
+  requestBytes = 0
   readonly received: ReceiveWindow
   sendWindow: number
   hasSentHeaders = false
@@ -193,6 +194,7 @@ export class GrpcStream implements DuplexCall, Http2Stream {
     if (this.#request !== null)
       throw new GrpcError(Code.INTERNAL, 'grpc: expected one request message, received more')
     this.#request = message
+    this.requestBytes = message.length
   }
 
   #deliver(message: Uint8Array): void {

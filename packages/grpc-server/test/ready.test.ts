@@ -1,0 +1,70 @@
+/** A server withholds its SETTINGS frame until it is ready. */
+import { once } from 'node:events'
+import type { Socket } from 'node:net'
+import { duplexPair } from 'node:stream'
+import { setImmediate } from 'node:timers/promises'
+import { expect, onTestFinished, test } from 'vitest'
+import { FrameType } from '../src/http2/frames.ts'
+import { grpcServer } from '../src/index.ts'
+import { frame, headers, join, PREFACE, SETTINGS } from './raw-client.ts'
+
+/** Uses in-memory connections, so that the server has reacted after one event-loop iteration. */
+async function startServer() {
+  let resolve = (): void => {}
+  const ready = new Promise<void>((done) => (resolve = done))
+  const server = await grpcServer({ services: {}, ready, limits: { shutdownTimeoutMs: 0 } })
+  onTestFinished(() => server.close())
+  const connect = () => {
+    const [client, socket] = duplexPair()
+    server.accept(socket as Socket)
+    client.write(join(PREFACE, SETTINGS))
+    return { client, socket, isAnswered: () => client.readableLength > 0 }
+  }
+  return { server, connect, resolve }
+}
+
+test('the handshake completes only when the server is ready', async () => {
+  const { connect, resolve } = await startServer()
+  const early = connect()
+  early.client.write(frame(FrameType.PING, 0, 0, new Uint8Array(8)))
+  await settled()
+  expect(early.isAnswered()).toBe(false)
+  resolve()
+  await expect.poll(early.isAnswered).toBe(true)
+  await expect.poll(connect().isAnswered).toBe(true)
+})
+
+test.each([
+  ['a request', headers(1)],
+  ['more than 4 KiB', frame(0xff, 0, 0, new Uint8Array(5_000))],
+])('a client that sends %s is served before the server is ready', async (_, bytes) => {
+  const { client, isAnswered } = (await startServer()).connect()
+  for (const part of [bytes.subarray(0, 2), bytes.subarray(2)]) {
+    await settled()
+    client.write(part)
+  }
+  await expect.poll(isAnswered).toBe(true)
+})
+
+test('the oldest of more than 1,000 waiting connections is closed', async () => {
+  const { connect } = await startServer()
+  const sockets = Array.from({ length: 1_001 }, () => connect().socket)
+  await settled()
+  expect(sockets.flatMap(({ destroyed }, at) => (destroyed ? at : []))).toEqual([0])
+})
+
+test('a waiting connection is closed if the client disconnects or the server shuts down', async () => {
+  const { server, connect } = await startServer()
+  const [first, second] = [connect(), connect()]
+  first.client.end()
+  await once(first.socket, 'close')
+  const closed = server.close()
+  expect(second.socket.destroyed).toBe(true)
+  await closed
+})
+
+async function settled(): Promise<void> {
+  // The server flushes its frames in an immediate of its own.
+  await setImmediate()
+  await setImmediate()
+}
