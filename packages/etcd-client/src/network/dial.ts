@@ -32,6 +32,8 @@ const SESSION_MEGABYTES = 1 << 20
  * connections.
  */
 const TCP_KEEPALIVE_MS = 30_000
+/** A gRPC message of length 0. */
+const EMPTY_MESSAGE = new Uint8Array(5)
 
 /**
  * Resolves on the server's SETTINGS frame, which proves that the server is running and accepted the
@@ -59,6 +61,7 @@ export async function dial(
       const closed = fail(`closed during the handshake; does it require ${question}?`)
       socket.on('error', reject).once('close', closed)
       session.once('remoteSettings', resolve).on('error', reject).once('close', closed)
+      if (settings.allowStartingMember) promptHandshake(session, endpoint)
       releases.push(
         after(
           systemEnvironment,
@@ -79,6 +82,20 @@ export async function dial(
   } finally {
     for (const release of releases) release()
   }
+}
+
+/** A starting member withholds its SETTINGS frame until it receives a request. */
+function promptHandshake(session: ClientHttp2Session, { authority }: Endpoint): void {
+  const request = session.request({
+    ':method': 'POST',
+    ':authority': authority,
+    ':path': '/grpc.health.v1.Health/Check',
+    'content-type': 'application/grpc',
+    te: 'trailers',
+  })
+  // The response is irrelevant, and the session reports connection errors.
+  request.on('error', () => {})
+  request.resume().end(EMPTY_MESSAGE)
 }
 
 function openSocket(

@@ -1,6 +1,6 @@
 /** Network transport options and defaults. */
 import { type ConnectionOptions, createSecureContext, type SecureContextOptions } from 'node:tls'
-import { checkObject, list, omitUndefined, positive, text } from '../arguments.ts'
+import { checkObject, flag, list, omitUndefined, positive, text } from '../arguments.ts'
 import { type Endpoint, parseEndpoint } from './endpoint.ts'
 import { checkHostName, trustAuthorities } from './trust.ts'
 
@@ -34,6 +34,12 @@ export interface NetworkOptions {
    * 3,000.
    */
   readonly keepaliveTimeoutMs?: number | undefined
+  /**
+   * Whether to connect to a Coracle member that has not caught up since it started. Such a member
+   * reports its status and member list, but holds other requests, so use this only for diagnostics.
+   * Default: false, which skips the member after `connectTimeoutMs`.
+   */
+  readonly allowStartingMember?: boolean | undefined
 }
 
 export const NETWORK_OPTIONS: readonly (keyof NetworkOptions)[] = [
@@ -42,6 +48,7 @@ export const NETWORK_OPTIONS: readonly (keyof NetworkOptions)[] = [
   'connectTimeoutMs',
   'keepaliveIntervalMs',
   'keepaliveTimeoutMs',
+  'allowStartingMember',
 ]
 
 export interface NetworkSettings {
@@ -50,6 +57,7 @@ export interface NetworkSettings {
   readonly connectTimeoutMs: number
   readonly keepaliveIntervalMs: number
   readonly keepaliveTimeoutMs: number
+  readonly allowStartingMember: boolean
 }
 
 export function resolveNetwork(options: NetworkOptions): NetworkSettings {
@@ -65,6 +73,7 @@ export function resolveNetwork(options: NetworkOptions): NetworkSettings {
     connectTimeoutMs: positive('connectTimeoutMs', connectTimeoutMs),
     keepaliveIntervalMs: positive('keepaliveIntervalMs', keepaliveIntervalMs),
     keepaliveTimeoutMs: positive('keepaliveTimeoutMs', keepaliveTimeoutMs),
+    allowStartingMember: flag('allowStartingMember', options.allowStartingMember),
   }
 }
 
