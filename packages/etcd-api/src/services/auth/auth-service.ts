@@ -93,7 +93,11 @@ function users(context: ServiceContext, passwordHashes: Passwords): Record<strin
         async ({ name: user, password }: wire.AuthUserChangePasswordRequest, call) => ({
           type: 'user-change-password',
           user,
-          passwordHash: await passwordHashes.hash(password, call),
+          passwordHash: await passwordHashes.rehash(
+            password,
+            stateMachine.auth.user(user)?.passwordHash ?? null,
+            call,
+          ),
         }),
       ),
     ),

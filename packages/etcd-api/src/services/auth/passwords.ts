@@ -13,6 +13,11 @@ export interface Passwords extends AsyncDisposable {
   /** Hashes a password for storage. Rejects if the password exceeds bcrypt's length limit. */
   hash(password: string, call: Cancellable): Promise<string>
   /**
+   * Like `hash`, but returns `current` if it has the same password and cost. Streams end when their
+   * user's hash changes. The duration does not reveal whether the password matches.
+   */
+  rehash(password: string, current: string | null, call: Cancellable): Promise<string>
+  /**
    * Verifies a password. Pass a null hash for an unknown user: the result is false, but the check
    * takes just as long.
    */
@@ -79,6 +84,12 @@ class BcryptThread implements Passwords {
     const hash = await this.#run(password, null, call)
     if (typeof hash !== 'string') throw new TypeError('the password could not be hashed')
     return hash
+  }
+
+  async rehash(password: string, current: string | null, call: Cancellable): Promise<string> {
+    const hash = await this.hash(password, call)
+    if (current === null || costOf(current) !== costOf(hash)) return hash
+    return (await this.matches(password, current, call)) ? current : hash
   }
 
   async matches(password: string, hash: string | null, call: Cancellable): Promise<boolean> {
@@ -161,6 +172,11 @@ class BcryptThread implements Passwords {
     for (const { reject } of failing.splice(0)) reject(reason)
     this.#queue.length = 0
   }
+}
+
+/** A bcrypt hash has the form `$version$cost$data`. */
+function costOf(hash: string): string | undefined {
+  return hash.split('$')[2]
 }
 
 /**

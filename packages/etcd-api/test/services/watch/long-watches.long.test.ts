@@ -90,7 +90,8 @@ describe('transient errors during watch creation', () => {
       node.hold()
     })
     const other = outcomeOf(harness.client.call('KV/Range', { key }))
-    await harness.node.holding(1)
+    // The member makes two reads of its own at startup.
+    await harness.node.holding(3)
     using watch = harness.client.duplex('Watch/Watch')
     watch.send(create)
     expect(await outcomeOf(watch.next())).toMatchObject({ code: 14 })
@@ -137,6 +138,14 @@ describe('a running watch', () => {
     expect(await outcomeOf(watch.next())).toEqual(CHANGED)
     using again = await watching(harness, await tokenOf(harness.client, 'ann'))
     expect(again.arrived).toBe(0)
+  })
+
+  test('a watch continues if the password is set to the same value', async () => {
+    const server = await guarded()
+    using watch = await watching(server, server.tokens.ann)
+    await server.manage('Auth/UserChangePassword', { name: 'ann', password: 'ann' })
+    await server.manage('KV/Put', { key })
+    expect(await watch.next()).toMatchObject({ events: [{ kv: { key: 'k' } }] })
   })
 
   test('a watch is not affected by token expiry or by changes to other users', async () => {
