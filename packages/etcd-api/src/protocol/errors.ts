@@ -98,12 +98,6 @@ export function readError(error: unknown, context: FailureContext): EtcdError {
   return context.hasLeader && context.leaderChanged ? etcd.leaderChanged : timeoutError(context)
 }
 
-/** A member that cannot catch up does not know whether its own permissions are current. */
-export const authUnconfirmed: EtcdError = refusal(
-  Code.FAILED_PRECONDITION,
-  'etcdserver: the log of this member has unconfirmed changes to authentication; restore the quorum, or stop the member and copy its data directory',
-)
-
 export function timeoutError(context: FailureContext): EtcdError {
   return context.leaderChanged ? etcd.timeoutLeaderFailure : etcd.timeout
 }

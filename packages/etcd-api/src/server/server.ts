@@ -208,6 +208,7 @@ export async function serveEtcd(options: EtcdServerOptions): Promise<RunningEtcd
           ...admitted,
           listen,
           services: handlers,
+          ready: services.ready,
           limits,
           // When a deadline passes, return etcd's timeout error instead of DEADLINE_EXCEEDED.
           // etcd's client retries on DEADLINE_EXCEEDED, which could apply a write twice.

@@ -81,6 +81,8 @@ export function createEtcdServices(options: EtcdServicesOptions): EtcdServices &
 export interface MemberServices extends EtcdServices, Closable {
   readonly checkCaller: RequestLogs['checkCaller']
   readonly localMember: LocalMember
+  /** Resolves when the member stops holding requests. */
+  readonly ready: Promise<void>
   endInitialSync(): void
 }
 
@@ -139,7 +141,7 @@ export function memberServices(options: EtcdServicesOptions): MemberServices {
     'v3electionpb.Election': electionService(context, queue, kv),
     'grpc.reflection.v1.ServerReflection': reflectionService(),
     'grpc.reflection.v1alpha.ServerReflection': reflectionService(),
-    'grpc.health.v1.Health': healthService(),
+    'grpc.health.v1.Health': healthService(context),
   }
   for (const schema of METHODS) {
     const method = logs.observePermits(schema, methods[schema.service]?.[schema.method])
@@ -175,6 +177,7 @@ export function memberServices(options: EtcdServicesOptions): MemberServices {
     endStreams: () => context.streams.endAll(),
     checkCaller: logs.checkCaller,
     localMember: localMember(context),
+    ready: new Promise((resolve) => context.initialSync.onceDone(resolve)),
     endInitialSync: () => context.initialSync.end(),
     close,
     [Symbol.asyncDispose]: close,

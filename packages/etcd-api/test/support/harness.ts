@@ -15,6 +15,8 @@ import {
 } from '@grpc/grpc-js'
 import { type EtcdServer, type EtcdServerOptions, etcdServer } from '../../src/index.ts'
 import { type FakeNode, fakeNode } from './fake-node.ts'
+import { handshakeRelay } from './handshake-relay.ts'
+import { isIdleLeader } from '../../src/services/call/leadership.ts'
 
 export const CLUSTER_ID = 0xcdf8_1819_4e3a_8c32n
 export const MEMBER_ID = 0x8e9e_05c5_2164_694dn
@@ -44,6 +46,7 @@ export async function startHarness(
   const membership = bootstrapMembership([{ id: NODE_ID, address: 'localhost:2380' }])
   const node = fakeNode(stateMachine, NODE_ID, membership)
   prepare(node)
+  const isStarting = !isIdleLeader(node.status())
   const server = await etcdServer({
     node,
     stateMachine,
@@ -54,7 +57,8 @@ export async function startHarness(
     ...options,
   })
   const address = server.addresses[0] ?? ''
-  const client = rawClient(address)
+  const relay = isStarting ? await handshakeRelay(address) : null
+  const client = rawClient(relay?.address ?? address)
   return {
     node,
     stateMachine,
@@ -64,6 +68,7 @@ export async function startHarness(
     rpcs: (method) => client.rawStream(method),
     async [Symbol.asyncDispose]() {
       client[Symbol.dispose]()
+      relay?.[Symbol.dispose]()
       await server[Symbol.asyncDispose]()
     },
   }

@@ -61,6 +61,7 @@ function serveRoute({ rpc, codec }: Route, exchange: Exchange, options: GatewayO
   const respond = async (): Promise<void> => {
     stopDeadline = startDeadline(call, options.environment)
     const body = await readBody(exchange, codec)
+    call.requestBytes = body.length
     await codec.admit(body.length, call)
     const request = codec.decode(body.toString())
     if (rpc.kind === 'unary') {

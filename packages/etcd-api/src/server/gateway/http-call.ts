@@ -78,6 +78,7 @@ export function toConsoleMetadata(request: HttpRequest): Record<string, string> 
  */
 export class HttpCall implements Call {
   readonly commonName = undefined
+  requestBytes = 0
   readonly exchange: Exchange
   #isOver = false
   #isWithinMessage = false

@@ -9,6 +9,7 @@ import { JsonSplitter } from '../encoding/json-splitter.ts'
 export interface TextCall extends DuplexCall<object, object> {
   /** Whether the call has stopped accepting requests. */
   readonly hasEnded: boolean
+  requestBytes: number
 }
 
 /** Input buffered while authentication is pending. */
@@ -62,7 +63,8 @@ export class JsonRequests {
   }
 
   #maybeCheckCaller(text: string): void {
-    const check = this.#codec.admit(this.#splitter.rest.length + text.length, this.#call)
+    this.#call.requestBytes = this.#splitter.rest.length + text.length
+    const check = this.#codec.admit(this.#call.requestBytes, this.#call)
     if (check === null) return
     const held: BufferedInput = { texts: [], length: 0, isFinished: false }
     this.#held = held
@@ -81,6 +83,7 @@ export class JsonRequests {
 
   #deliver(text: string): void {
     for (const value of this.#splitter.push(text)) {
+      this.#call.requestBytes = value.length
       this.#receiver.message(this.#codec.decode(value))
       if (this.#call.hasEnded) return
     }

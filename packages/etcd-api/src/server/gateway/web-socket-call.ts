@@ -29,6 +29,7 @@ const GOING_AWAY = 1_001
  */
 export class WebSocketCall implements TextCall {
   readonly commonName = undefined
+  requestBytes = 0
   readonly #open: OpenWebSocket
   readonly #codec: JsonCodec
   readonly #listeners: (() => void)[] = []

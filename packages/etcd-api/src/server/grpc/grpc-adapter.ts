@@ -109,6 +109,7 @@ async function writeAll(
 
 /** Wraps a raw gRPC stream with message encoding and decoding. */
 class GrpcDuplexCall implements DuplexCall<object, object> {
+  requestBytes = 0
   readonly #call: GrpcCall
   readonly #codec: MethodCodec
 
@@ -140,6 +141,7 @@ class GrpcDuplexCall implements DuplexCall<object, object> {
   receive(receiver: Receiver<object>): void {
     this.#call.receive({
       message: (bytes) => {
+        this.requestBytes = bytes.length
         const request = this.#codec.decode(bytes)
         if (request instanceof EtcdError) this.end(request)
         else receiver.message(request)

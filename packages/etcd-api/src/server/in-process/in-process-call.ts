@@ -5,6 +5,7 @@ import { canceled, type EtcdError, unexpected } from '../../protocol/errors.ts'
 
 export class InProcessCall implements Call {
   readonly commonName = undefined
+  requestBytes = 0
   readonly #metadata: Metadata
   readonly #listeners: (() => void)[] = []
   #isOver = false

@@ -66,6 +66,7 @@ export class InProcessTransport implements Carrier, Connection {
     if (rpc.kind !== 'unary') return firstResponse(this.open(method, metadata), request)
     this.#inFlight.checkOpen()
     const call = new InProcessCall(metadata)
+    call.requestBytes = request.length
     const respond = async (): Promise<object> =>
       this.#copy(method, await rpc.call(method.requests.decode(request), call))
     const cancel = (): void => call.finish()
@@ -98,7 +99,10 @@ export class InProcessTransport implements Carrier, Connection {
         .then((message) => message && this.#copy(method, message))
         .catch(rethrow)
     return {
-      send: (request) => this.#inServer(() => stream.send(method.requests.decode(request))),
+      send: (request) => {
+        stream.requestBytes = request.length
+        this.#inServer(() => stream.send(method.requests.decode(request)))
+      },
       next: () => this.#inServer(next),
       cancel: () => {
         this.#inServer(() => stream.finish())

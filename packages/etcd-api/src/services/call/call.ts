@@ -9,6 +9,11 @@ import type { EtcdError } from '../../protocol/errors.ts'
 export interface Cancellable {
   /** Whether the client has stopped waiting for the response. */
   readonly cancelled: boolean
+  /**
+   * The size of the call's latest request as it was received. It counts towards `maxPendingBytes`
+   * while the call waits for other members.
+   */
+  readonly requestBytes?: number | undefined
 }
 
 export interface Call extends Cancellable {

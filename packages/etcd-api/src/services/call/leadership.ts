@@ -7,8 +7,8 @@ export interface Leadership extends AsyncDisposable {
   readonly appliedTerm: Term
   readonly leader: NodeId | null
   /**
-   * Whether there is no leader. Stays false for a short grace period while an election is in
-   * progress.
+   * Whether there is no leader. Stays false for a short grace period after startup, and while
+   * an election is in progress.
    */
   readonly isLeaderless: boolean
   /** True if this member is a learner. */
@@ -60,7 +60,7 @@ class LeadershipCache implements Leadership {
   readonly recentChanges: LeaderChange[] = []
   #term: Term = 0
   #appliedTerm: Term = 0
-  #electingUntil = Number.NEGATIVE_INFINITY
+  #electingUntil: number
   readonly #node: EtcdNode
   readonly #clock: Clock
   readonly #electionTimeoutMs: number
@@ -71,6 +71,8 @@ class LeadershipCache implements Leadership {
     this.#node = node
     this.#clock = clock
     this.#electionTimeoutMs = electionTimeoutMs
+    // A member that has just started has not heard from the leader yet, although there may be one.
+    this.#electingUntil = clock.now() + electionTimeoutMs
     this.observe(node.status())
     this.#following = this.#follow()
   }
@@ -119,6 +121,7 @@ class LeadershipCache implements Leadership {
       // The node has failed. Later requests will report the error.
     }
     this.leader = null
+    this.#electingUntil = -Infinity
   }
 
   async [Symbol.asyncDispose](): Promise<void> {

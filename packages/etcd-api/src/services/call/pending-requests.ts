@@ -16,8 +16,8 @@ import type { EtcdLimits } from '../options/limits.ts'
 
 export interface ClusterRequest<Answer> {
   readonly call: Cancellable
-  /** Memory used by the request while it is pending. */
-  readonly bytes: number
+  /** The size of the proposed command, if any. It counts if it exceeds the call's request. */
+  readonly commandBytes?: number
   /** Submits the request to the node. No new work should start once `isWanted` returns false. */
   readonly send: (isWanted: () => boolean) => Promise<Answer>
   /** Maps an error from `send` to a client-facing error. */
@@ -101,11 +101,12 @@ class Pending implements PendingRequests {
 
   run<Answer>({
     call,
-    bytes,
+    commandBytes = 0,
     send,
     toError,
     counts = zeroCounts(),
   }: ClusterRequest<Answer>): Promise<Answer> {
+    const bytes = Math.max(commandBytes, call.requestBytes ?? 0)
     const { maxPendingRequests, maxPendingBytes } = this.#limits
     if (this.#requests >= maxPendingRequests || this.#bytes + bytes > maxPendingBytes)
       return Promise.reject(errors.tooManyRequests)

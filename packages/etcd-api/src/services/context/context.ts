@@ -62,9 +62,9 @@ export interface ServiceContext extends AsyncDisposable {
   proposeOwn(command: Uint8Array): Promise<KvResult>
   /**
    * Waits until this member has caught up with the leader, so that local reads are linearizable.
-   * Rejects with an EtcdError. `bytes` is the memory that the request holds in the meantime.
+   * Rejects with an EtcdError.
    */
-  readBarrier(call: Cancellable, bytes?: number): Promise<unknown>
+  readBarrier(call: Cancellable): Promise<unknown>
   /**
    * Runs an operation that depends on other members, subject to the request timeout. Rejects with
    * an EtcdError. `send` receives a function that returns false once the request is cancelled, and
@@ -145,7 +145,7 @@ class Context implements ServiceContext {
     if (command.length > this.options.limits.maxRequestBytes) throw errors.requestTooLarge
     return this.#pending.run({
       call,
-      bytes: command.length,
+      commandBytes: command.length,
       send: (isWanted) =>
         this.#node
           .propose(command, call.isUrgent ? { isWanted, isUrgent: true } : { isWanted })
@@ -155,10 +155,10 @@ class Context implements ServiceContext {
     })
   }
 
-  readBarrier(call: Cancellable, bytes = 0): Promise<unknown> {
+  readBarrier(call: Cancellable): Promise<unknown> {
     const send = (): Promise<number> => this.#node.read()
     const toError = errors.readError
-    return this.#pending.run({ call, bytes, send, toError, counts: this.reads })
+    return this.#pending.run({ call, send, toError, counts: this.reads })
   }
 
   #createTokens(): Tokens {
@@ -178,7 +178,7 @@ class Context implements ServiceContext {
   }
 
   wait<Answer>(send: ClusterRequest<Answer>['send'], call: Cancellable): Promise<Answer> {
-    return this.#pending.run({ call, bytes: 0, send, toError: errors.proposalError })
+    return this.#pending.run({ call, send, toError: errors.proposalError })
   }
 
   followWaits(observer: WaitObserver): void {
@@ -186,6 +186,7 @@ class Context implements ServiceContext {
   }
 
   async [Symbol.asyncDispose](): Promise<void> {
+    this.initialSync[Symbol.dispose]()
     this.streamPermissions[Symbol.dispose]()
     this.tokens[Symbol.dispose]()
     this.#pending[Symbol.dispose]()

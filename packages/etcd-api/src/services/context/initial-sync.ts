@@ -6,54 +6,64 @@
  * outdated users and roles, or not at all.
  */
 import { runAfter } from '@coracle/raft-core/internal'
-import { hasUnappliedAuthChange } from '../access/unapplied-auth.ts'
-import * as errors from '../../protocol/errors.ts'
 import type { ResolvedOptions } from '../options/options.ts'
 import type { Cancellable } from '../call/call.ts'
-import { isIdleLeader, type Leadership } from '../call/leadership.ts'
+import { isIdleLeader } from '../call/leadership.ts'
 
-export interface InitialSync {
+export interface InitialSync extends Disposable {
   readonly isDone: boolean
   /** Whether the member had applied entries when it began to serve. */
   readonly hasData: boolean
-  /**
-   * Waits for the initial sync. Rejects with an EtcdError on timeout. `bytes` is the memory that the
-   * request holds in the meantime.
-   */
-  wait(call: Cancellable, bytes?: number): Promise<void>
+  /** Calls `listener` once `isDone` is true. Returns an unsubscribe function. */
+  onceDone(listener: () => void): () => void
+  /** Waits for the initial sync. Rejects with an EtcdError on timeout. */
+  wait(call: Cancellable): Promise<void>
   /**
    * For diagnostics, which contain no keys and must work without a quorum. A member with data waits
    * for the initial sync once, for a short time. Never rejects.
    */
   waitBriefly(): Promise<void> | null
-  /**
-   * For saving the data. Like `wait`, but a member that has no leader or no disk space falls back
-   * to replaying its own log, unless the log has unapplied changes to authentication.
-   */
-  waitOrReplay(call: Cancellable): Promise<void>
   /** Stops holding requests, for example because the member has applied one of its own proposals. */
   end(): void
 }
 
 interface SyncContext {
   readonly options: ResolvedOptions
-  readonly leadership: Leadership
-  readBarrier(call: Cancellable, bytes?: number): Promise<unknown>
+  readBarrier(call: Cancellable): Promise<unknown>
 }
 
 /** Long enough to hear from a running leader, and shorter than the timeouts of monitoring tools. */
 const BRIEF_WAIT_MS = 1_000
+const RETRY_MS = 100
 
 export function trackInitialSync(context: SyncContext): InitialSync {
-  const { node, stateMachine, environment, isDiskFull } = context.options
+  const { node, environment } = context.options
   const status = node.status()
   const hasData = status.appliedIndex > 0
   let isDone = isIdleLeader(status)
+  let isDisposed = false
   let briefWait: Promise<void> | undefined
+  let cancelRetry = (): void => {}
+  const listeners = new Set<() => void>()
 
-  const wait: InitialSync['wait'] = async (call, bytes) => {
-    await context.readBarrier(call, bytes)
+  const end = (): void => {
     isDone = true
+    for (const listener of listeners) listener()
+    listeners.clear()
+  }
+  const onceDone: InitialSync['onceDone'] = (listener) => {
+    if (isDone) listener()
+    else listeners.add(listener)
+    return () => listeners.delete(listener)
+  }
+  const wait: InitialSync['wait'] = (call) => context.readBarrier(call).then(end)
+  // Clients skip this member until it has caught up, so it cannot rely on their requests. A read
+  // fails if there is no leader yet, which the health checks and Status report.
+  const catchUp = (): void => {
+    if (isDone) return
+    node.read().then(end, () => {
+      if (!isDisposed) cancelRetry = runAfter(environment, RETRY_MS, catchUp)
+    })
   }
   const beginBriefWait = (): Promise<void> =>
     new Promise((resolve) => {
@@ -64,26 +74,19 @@ export function trackInitialSync(context: SyncContext): InitialSync {
       }
       wait({ cancelled: false }).then(finish, finish)
     })
+  catchUp()
   return {
     get isDone() {
       return isDone
     },
     hasData,
+    onceDone,
     wait,
     waitBriefly: () => (hasData ? (briefWait ??= beginBriefWait()) : null),
-    async waitOrReplay(call) {
-      try {
-        await wait(call)
-      } catch (error) {
-        const isStuck = context.leadership.leader === null || isDiskFull()
-        if (!hasData || !isStuck || !errors.isTimeout(errors.unexpected(error))) throw error
-        // Even the weakest read waits until the log is replayed up to the saved commit index.
-        await node.read({ consistency: { atLeast: 0 } }).catch(() => Promise.reject(error))
-        if (await hasUnappliedAuthChange(node, stateMachine)) throw errors.authUnconfirmed
-      }
-    },
-    end() {
-      isDone = true
+    end,
+    [Symbol.dispose]() {
+      isDisposed = true
+      cancelRetry()
     },
   }
 }

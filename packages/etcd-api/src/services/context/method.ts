@@ -39,13 +39,13 @@ export type Method =
       readonly kind: 'unary'
       readonly handle: UnaryHandler<never, object>
       readonly onLearner: LearnerRule
-      readonly duringStartup: StartupRule<never>
+      readonly duringStartup: StartupRule
     }
   | {
       readonly kind: 'server-stream'
       readonly handle: StreamHandler<never, object>
       readonly onLearner: LearnerRule
-      readonly duringStartup: StartupRule<never>
+      readonly duringStartup: StartupRule
     }
   | { readonly kind: 'duplex'; readonly handle: DuplexHandler<never, never> }
 
@@ -53,19 +53,15 @@ export type Method =
 type LearnerRule = (request: never) => boolean
 
 /** Returns the promise that a request must wait for before the initial sync, or null if none. */
-type StartupRule<Request> = (
-  sync: InitialSync,
-  call: Call,
-  request: Request,
-) => Promise<void> | null
+type StartupRule = (sync: InitialSync, call: Call) => Promise<void> | null
 
-const awaitSync: StartupRule<unknown> = (sync, call) => sync.wait(call)
+const awaitSync: StartupRule = (sync, call) => sync.wait(call)
 
 interface MethodOptions<Request> {
   /** Whether a learner can serve the request. Default: false. */
   readonly onLearner?: (request: Request) => boolean
   /** Applies until the member has caught up with a leader. Default: the request waits for that. */
-  readonly duringStartup?: StartupRule<Request>
+  readonly duringStartup?: StartupRule
 }
 
 export function unary<Request, Response extends object>(
@@ -175,7 +171,7 @@ function holdDuringStartup(
     const refused = findRejection(request, call, onLearner, context)
     if (refused !== null) throw refused
   }
-  return duringStartup(initialSync, call, request as never)
+  return duringStartup(initialSync, call)
 }
 
 function rethrow(error: unknown): never {

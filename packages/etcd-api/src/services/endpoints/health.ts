@@ -8,17 +8,19 @@ import { type EndpointResponse, type Endpoint, json, text } from './endpoint.ts'
 /** Resolves with an error message, or null if the check passes. */
 type Check = (context: ServiceContext, call: Call) => Promise<string | null>
 
-/**
- * Checks that this member can serve local reads. Only a disk error can make them fail, so this
- * checks disk health instead of reading a key.
- */
-const serializableRead: Check = async ({ options: { stateMachine } }) => {
+/** Only a disk error can make local reads fail, so this checks the disk instead of reading a key. */
+const diskHealth: Check = async ({ options: { stateMachine } }) => {
   const fault = (await stateMachine.disk?.check()) ?? null
   // Omit the full file path, because these endpoints are unauthenticated.
   return fault === null
     ? null
     : `${fault.kind} fault${fault.file === null ? '' : ` in ${fault.file}`}`
 }
+
+const STARTING = 'this member has not caught up since it started'
+
+const serializableRead: Check = async (context, call) =>
+  (await diskHealth(context, call)) ?? (context.initialSync.isDone ? null : STARTING)
 
 const linearizableRead: Check = async (context, call) => {
   try {
@@ -35,7 +37,8 @@ const dataCorruption: Check = async (context) =>
 const nonLearner: Check = async ({ isRestricted }) =>
   isRestricted ? 'this member is a learner' : null
 
-const LIVE: Readonly<Record<string, Check>> = { serializable_read: serializableRead }
+/** A starting member is live: restarting it would not help it to catch up. */
+const LIVE: Readonly<Record<string, Check>> = { serializable_read: diskHealth }
 
 const READY: Readonly<Record<string, Check>> = {
   data_corruption: dataCorruption,
@@ -106,9 +109,10 @@ async function findFault(
   const excluded = query.getAll('exclude')
   const alarm = listAlarms(context).find((each) => !excluded.includes(each))
   if (alarm !== undefined) return `ALARM ${alarm}`
-  const fault = await serializableRead(context, call)
+  const fault = await diskHealth(context, call)
   if (fault !== null) return `DISK ERROR:${fault}`
-  if (query.get('serializable') === 'true') return ''
+  if (query.get('serializable') === 'true')
+    return context.initialSync.isDone ? '' : `RANGE ERROR:${STARTING}`
   if (context.leadership.leader === null) return 'RAFT NO LEADER'
   const problem = await linearizableRead(context, call)
   return problem === null ? '' : `RANGE ERROR:${problem}`

@@ -7,15 +7,20 @@ import {
 } from '@coracle/etcd-protocol/wire'
 import { Code } from '@coracle/grpc-server'
 import type { Call } from '../call/call.ts'
+import type { ServiceContext } from '../context/context.ts'
+import type { InitialSync } from '../context/initial-sync.ts'
 import { type Method, serverStream, unary } from '../context/method.ts'
 import { EtcdError } from '../../protocol/errors.ts'
 
-export function healthService(): Record<string, Method> {
+export function healthService({ initialSync }: ServiceContext): Record<string, Method> {
   const onLearner = (): boolean => true
   const always = { onLearner, duringStartup: () => null }
   return {
-    Check: unary(check, always),
-    Watch: serverStream(watch, always),
+    Check: unary((request: HealthCheckRequest) => check(initialSync, request), always),
+    Watch: serverStream(
+      (request: HealthCheckRequest, call) => watch(initialSync, request, call),
+      always,
+    ),
   }
 }
 
@@ -25,19 +30,26 @@ export function healthService(): Record<string, Method> {
  */
 const NAMES: ReadonlySet<string> = new Set(['', ...METHODS.map(({ service }) => service)])
 
-function check(request: HealthCheckRequest): HealthCheckResponse {
+function check(sync: InitialSync, request: HealthCheckRequest): HealthCheckResponse {
   if (!NAMES.has(request.service)) throw new EtcdError(Code.NOT_FOUND, 'unknown service')
-  return { status: Status.SERVING }
+  return { status: sync.isDone ? Status.SERVING : Status.NOT_SERVING }
 }
 
-/**
- * Sends the status once and keeps the stream open. The status never changes while the server is
- * running.
- */
+/** Sends the status and keeps the stream open. The status changes only when startup completes. */
 async function* watch(
+  sync: InitialSync,
   request: HealthCheckRequest,
   call: Call,
 ): AsyncGenerator<HealthCheckResponse> {
-  yield { status: NAMES.has(request.service) ? Status.SERVING : Status.SERVICE_UNKNOWN }
-  await new Promise<void>((resolve) => call.onceOver(resolve))
+  const over = new Promise<void>((resolve) => call.onceOver(resolve))
+  const first = NAMES.has(request.service)
+    ? check(sync, request)
+    : { status: Status.SERVICE_UNKNOWN }
+  yield first
+  if (first.status === Status.NOT_SERVING) {
+    const done = new Promise<void>((resolve) => call.onceOver(sync.onceDone(resolve)))
+    await Promise.race([done, over])
+    if (sync.isDone) yield { status: Status.SERVING }
+  }
+  await over
 }

@@ -37,13 +37,9 @@ export function kvService(context: ServiceContext): Record<string, Method> {
   return {
     Range: unary(range(context, store), { onLearner }),
     RangeStream: serverStream(rangeStream(context, store)),
-    Put: unary(put(context, backendQuota), {
-      duringStartup: (sync, call, request) => sync.wait(call, putCost(request)),
-    }),
+    Put: unary(put(context, backendQuota)),
     DeleteRange: unary(deleteRange(context)),
-    Txn: unary(txn(context, store, backendQuota), {
-      duringStartup: (sync, call, request) => sync.wait(call, txnCost(request)),
-    }),
+    Txn: unary(txn(context, store, backendQuota)),
     Compact: unary(compact(context, store)),
   }
 }

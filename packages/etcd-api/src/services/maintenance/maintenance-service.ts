@@ -45,10 +45,7 @@ export function maintenanceService(
       hashKv(context, store, times, { request, call }),
     ),
     Defragment: unary(defragment(context, times)),
-    Snapshot: serverStream(() => snapshot(context, store, times), {
-      onLearner,
-      duringStartup: (sync, call) => sync.waitOrReplay(call),
-    }),
+    Snapshot: serverStream(() => snapshot(context, store, times), { onLearner }),
     MoveLeader: unary((request: MoveLeaderRequest) => moveLeader(context, request)),
     Downgrade: unary((request: DowngradeRequest, call: Cancellable) =>
       downgrade(context, request, call),

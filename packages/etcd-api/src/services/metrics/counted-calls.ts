@@ -92,6 +92,10 @@ class CountedCall implements DuplexCall<object, object> {
     return this.#call.cancelled
   }
 
+  get requestBytes(): Call['requestBytes'] {
+    return this.#call.requestBytes
+  }
+
   get peer(): string | undefined {
     return this.#call.peer
   }

@@ -1,11 +1,12 @@
 /** A restarted member has data, but must not serve it before it has caught up with a leader. */
 import { type AuthRequest, encodeCommand } from '@coracle/kv-state-machine'
-import type { Entry } from '@coracle/raft-core'
+import { etcdClient } from '@coracle/etcd-client'
+import { RaftError } from '@coracle/raft-core'
 import { describe, expect, onTestFinished, test } from 'vitest'
 import { createEtcdServices, type EtcdServerOptions, type Rpc } from '../../../src/index.ts'
 import { FakeCall } from '../../support/fake-call.ts'
 import { outcomeOf } from '../../support/guarded.ts'
-import { type Harness, startHarness, text } from '../../support/harness.ts'
+import { type Harness, rawClient, startHarness, text } from '../../support/harness.ts'
 import { stagedTime } from '../../support/staged-time.ts'
 
 const key = text('a')
@@ -18,30 +19,13 @@ const ADD_ROOT = [
 const ENABLE = auth({ type: 'enable' })
 const NOBODY = { details: 'etcdserver: user name is empty' }
 const TIMED_OUT = { details: 'etcdserver: request timed out' }
-const UNCONFIRMED = { details: expect.stringContaining('unconfirmed changes to authentication') }
 
-/** Starts a follower that has no leader. Its log ends with the commands in `unapplied`. */
-async function restarted(
-  options: Partial<EtcdServerOptions> = {},
-  unapplied: readonly Uint8Array[] = [],
-) {
+/** Starts a follower that has no leader. */
+async function restarted(options: Partial<EtcdServerOptions> = {}) {
   const time = stagedTime()
-  const log = unapplied.map((data, at): Entry => ({
-    index: 4 + at,
-    term: 2,
-    type: 'command',
-    data,
-  }))
   const harness = await startHarness({ environment: time, ...options }, (node) => {
-    const lastIndex = 3 + log.length
-    node.changeStatus({ role: 'follower', leader: null, lastIndex, durableIndex: lastIndex })
+    node.changeStatus({ role: 'follower', leader: null })
     node.hold()
-    // Return one entry at a time, and let only reads that need a leader wait.
-    const read = node.read.bind(node)
-    Object.assign(node, {
-      readLog: async (from: number) => log.filter(({ index }) => index === from),
-      read: (how?: object) => (how === undefined ? read() : Promise.resolve(3)),
-    })
   })
   onTestFinished(() => harness[Symbol.asyncDispose]())
   return { ...harness, time }
@@ -51,8 +35,8 @@ function apply({ stateMachine }: Pick<Harness, 'stateMachine'>, commands: readon
   stateMachine.apply(commands.map((data, at) => ({ index: 4 + at, term: 2, data })))
 }
 
-/** Simple tokens make one read of their own at startup. */
-const OWN_READS = 1
+/** The initial sync and simple tokens each make a read of their own at startup. */
+const OWN_READS = 2
 
 test('a serializable read includes the entries that the member had not applied at startup', async () => {
   const member = await restarted()
@@ -79,8 +63,22 @@ test.each([
   expect(await outcome).toMatchObject(NOBODY)
 })
 
-test('a request that requires a leader fails immediately, so that the client can fail over', async () => {
+test('a request that requires a leader waits while the member has had no time to hear from it', async () => {
   const { client, node } = await restarted()
+  const metadata = { hasleader: 'true' }
+  const put = outcomeOf(client.call('KV/Put', { key }, { metadata }))
+  using watch = client.duplex('Watch/Watch', { metadata })
+  watch.send({ create_request: { key } })
+  await Promise.race([put, node.holding(OWN_READS + 2)])
+  node.changeStatus({ leader: 'b' })
+  node.release()
+  expect(await put).toBe('answered')
+  expect(await watch.next()).toMatchObject({ created: true })
+})
+
+test('a request that requires a leader fails immediately after an election timeout without one', async () => {
+  const { client, node, time } = await restarted()
+  time.advance(1_000)
   const put = outcomeOf(client.call('KV/Put', { key }, { metadata: { hasleader: 'true' } }))
   expect(await Promise.race([put, node.holding(OWN_READS + 1)])).toMatchObject({
     details: 'etcdserver: no leader',
@@ -107,15 +105,119 @@ test('the response to a progress request has the revision after catching up', as
   expect(await watch.next()).toMatchObject({ header: { revision: 2 } })
 })
 
-test.each(['KV/Put', 'KV/Txn'])('a held %s counts towards maxPendingBytes', async (method) => {
-  const { client, node } = await restarted({ limits: { maxPendingBytes: 15_000 } })
-  const put = { key, value: new Uint8Array(10_000) }
-  const request = method === 'KV/Put' ? put : { success: [{ request_put: put }] }
-  const first = outcomeOf(client.call(method, request))
-  await node.holding(OWN_READS + 1)
-  expect(await outcomeOf(client.call(method, request))).toMatchObject({ code: 8 })
-  node.release()
-  expect(await first).toBe('answered')
+describe('a member that has not caught up', () => {
+  const SERVING = { status: 1 }
+  const NOT_SERVING = { status: 2 }
+
+  test('is skipped by clients, unless they ask for a starting member', async () => {
+    const starting = await restarted()
+    await using healthy = await startHarness()
+    const endpoints = [starting.address, healthy.address]
+    await using client = etcdClient({ endpoints, connectTimeoutMs: 200 })
+    await client.put('key', 'value')
+    expect(healthy.stateMachine.revision).toBe(2)
+    await using tool = etcdClient({ endpoints, allowStartingMember: true })
+    expect(await tool.raw.call('grpc.health.v1.Health/Check')).toMatchObject(NOT_SERVING)
+  })
+
+  test('catches up without any request, and then serves the clients that waited', async () => {
+    const { address, node, time } = await restarted()
+    node.release(new RaftError('UNAVAILABLE', 'no leader'))
+    node.hold()
+    using client = rawClient(address)
+    const health = client.call('Health/Check')
+    await expect.poll(() => (time.advance(100), node.held)).toBe(1)
+    node.release()
+    expect(await health).toMatchObject(SERVING)
+  })
+
+  test('reports NOT_SERVING to a gRPC health watch, and then SERVING', async () => {
+    const { client, node } = await restarted()
+    const statuses = client.each('Health/Watch')[Symbol.asyncIterator]()
+    expect((await statuses.next()).value).toMatchObject(NOT_SERVING)
+    node.release()
+    expect((await statuses.next()).value).toMatchObject(SERVING)
+    await statuses.return?.(undefined)
+  })
+
+  test.each([
+    ['/health?serializable=true', 503],
+    ['/readyz/serializable_read', 503],
+    ['/livez', 200],
+    ['/livez/serializable_read', 200],
+    ['/metrics', 200],
+  ])('responds to %s with %d', async (path, status) => {
+    const { address, node } = await restarted()
+    const get = async (): Promise<number> => {
+      const response = await fetch(`http://${address}${path}`)
+      await response.text()
+      return response.status
+    }
+    expect(await get()).toBe(status)
+    node.release()
+    expect(await get()).toBe(200)
+  })
+
+  test('authorizes a snapshot only after it has caught up', async () => {
+    const member = await restarted()
+    const outcome = outcomeOf(member.client.stream('Maintenance/Snapshot'))
+    await member.node.holding(OWN_READS + 1)
+    apply(member, [...ADD_ROOT, ENABLE])
+    member.node.release()
+    expect(await outcome).toMatchObject(NOBODY)
+  })
+})
+
+describe('a waiting request counts towards maxPendingBytes', () => {
+  const limits = { maxPendingBytes: 15_000 }
+  const large = { key: new Uint8Array(10_000) }
+  const json = JSON.stringify({ key: Buffer.from(large.key).toString('base64') })
+  const TOO_MANY = { details: 'etcdserver: too many requests' }
+
+  test.each([
+    ['KV/Put', large],
+    ['KV/Range', large],
+    ['KV/DeleteRange', large],
+    ['KV/Txn', { success: [{ request_put: large }] }],
+    ['KV/Txn', { compare: [large] }],
+    ['Auth/Authenticate', { name: 'n'.repeat(10_000) }],
+  ])('%s during startup', async (method, request) => {
+    const { client, node } = await restarted({ limits })
+    const first = outcomeOf(client.call(method, request))
+    await node.holding(OWN_READS + 1)
+    expect(await outcomeOf(client.call('KV/Put', large))).toMatchObject(TOO_MANY)
+    node.release()
+    await first
+    expect(await outcomeOf(client.call('KV/Put', large))).toBe('answered')
+  })
+
+  test.each<[string, (member: Harness) => Promise<unknown>]>([
+    ['gRPC', ({ client }) => client.call('KV/Range', large)],
+    [
+      'JSON',
+      ({ address }) => fetch(`http://${address}/v3/kv/range`, { method: 'POST', body: json }),
+    ],
+    [
+      'an in-process client',
+      ({ server }) => server.client.raw.call('etcdserverpb.KV/Range', large),
+    ],
+  ])('a linearizable read through %s', async (_, read) => {
+    await using member = await startHarness({ limits })
+    member.node.hold()
+    const first = read(member)
+    await member.node.holding(1)
+    expect(await outcomeOf(member.client.call('KV/Put', large))).toMatchObject(TOO_MANY)
+    member.node.release()
+    await first
+  })
+
+  test('the creation of a watch during startup', async () => {
+    const { client, node } = await restarted({ limits })
+    using watch = client.duplex('Watch/Watch')
+    watch.send({ create_request: large })
+    await node.holding(OWN_READS + 1)
+    expect(await outcomeOf(client.call('KV/Put', large))).toMatchObject(TOO_MANY)
+  })
 })
 
 describe.each(['Maintenance/Status', 'Inspection/Report', 'Cluster/MemberList'])('%s', (method) => {
@@ -134,56 +236,6 @@ describe.each(['Maintenance/Status', 'Inspection/Report', 'Cluster/MemberList'])
     apply(member, [...ADD_ROOT, ENABLE])
     member.node.release()
     expect(await outcome).toMatchObject(NOBODY)
-  })
-})
-
-describe('a snapshot of a member that does not catch up', () => {
-  async function save({ client, node, time }: Awaited<ReturnType<typeof restarted>>) {
-    const outcome = outcomeOf(client.stream('Maintenance/Snapshot'))
-    await node.holding(OWN_READS + 1)
-    time.advance(7_400)
-    return await outcome
-  }
-
-  test('is saved if there is no leader, but the member keeps holding reads', async () => {
-    const member = await restarted({}, [PUT, ...ADD_ROOT])
-    expect(await save(member)).toBe('answered')
-    const read = outcomeOf(member.client.call('KV/Range', { key, serializable: true }))
-    await member.node.holding(OWN_READS + 2)
-    member.time.advance(7_400)
-    expect(await read).toMatchObject(TIMED_OUT)
-  })
-
-  test.each([
-    ['is saved if the disk is full', true, 'answered'],
-    ['times out if the member is only slow', false, expect.objectContaining({ code: 14 })],
-  ])('with a leader %s', async (_, isFull, outcome) => {
-    const member = await restarted({ isDiskFull: () => isFull })
-    member.node.changeStatus({ leader: 'b' })
-    expect(await save(member)).toEqual(outcome)
-  })
-
-  test('needs credentials if authentication is enabled', async () => {
-    const login = auth({ type: 'authenticate', user: 'root', revision: 3, secret: 's' })
-    const member = await restarted({}, [login])
-    apply(member, [...ADD_ROOT, ENABLE])
-    expect(await save(member)).toMatchObject(NOBODY)
-  })
-
-  test('is rejected if an unapplied entry enables authentication', async () => {
-    expect(await save(await restarted({}, [...ADD_ROOT, ENABLE]))).toMatchObject(UNCONFIRMED)
-  })
-
-  test('is rejected if an unapplied entry changes a user', async () => {
-    const member = await restarted({}, [auth({ type: 'user-delete', user: 'ann' })])
-    apply(member, [...ADD_ROOT, ENABLE])
-    expect(await save(member)).toMatchObject(UNCONFIRMED)
-  })
-
-  test('is rejected if the log cannot be read', async () => {
-    const member = await restarted({}, [PUT])
-    Object.assign(member.node, { readLog: () => Promise.reject(new Error('truncated')) })
-    expect(await save(member)).toMatchObject(UNCONFIRMED)
   })
 })
 

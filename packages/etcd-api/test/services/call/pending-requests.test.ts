@@ -32,7 +32,7 @@ describe('a pending request', () => {
   test('a pending request is rejected soon after the client cancels it', async () => {
     const { pending, look } = setUp()
     const call = { cancelled: false }
-    const answer = pending.run({ call, bytes: 0, send: never, toError: unexpected })
+    const answer = pending.run({ call, send: never, toError: unexpected })
     look()
     call.cancelled = true
     look()
@@ -42,7 +42,7 @@ describe('a pending request', () => {
   test('a pending request fails when the server stops', async () => {
     const { pending, isStopped } = setUp()
     const call = { cancelled: false }
-    const answer = pending.run({ call, bytes: 0, send: never, toError: unexpected })
+    const answer = pending.run({ call, send: never, toError: unexpected })
     pending[Symbol.dispose]()
     expect(isStopped()).toBe(true)
     await expect(answer).rejects.toMatchObject({ message: 'etcdserver: server stopped' })

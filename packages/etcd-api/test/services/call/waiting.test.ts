@@ -32,6 +32,9 @@ const refused = (code: number, details: string): object => ({ code, details })
 const timedOut = refused(14, 'etcdserver: request timed out')
 const tooMany = refused(8, 'etcdserver: too many requests')
 
+/** The initial sync and simple tokens each make a read of their own at startup. */
+const OWN_READS = 2
+
 /** Starts a disconnected node on which all requests block. */
 async function newcomer(limits: object = {}, expectsAuth = false): Promise<Harness> {
   return startHarness({ limits, expectsAuth }, (node) => {
@@ -53,7 +56,7 @@ describe('a member without data', () => {
   ])('a new member delays %s until it has caught up with the leader', async (method, request) => {
     await using harness = await newcomer()
     const answer = harness.client.call(method, request)
-    await harness.node.holding(1)
+    await harness.node.holding(OWN_READS + 1)
     harness.stateMachine.apply([putAt(1, 'a'), putAt(2, 'b')])
     harness.node.release()
     expect(await answer).toMatchObject(
@@ -80,7 +83,7 @@ describe('a member without data', () => {
     await using harness = await newcomer()
     using watch = harness.client.duplex('Watch/Watch')
     watch.send({ create_request: everything })
-    await harness.node.holding(1)
+    await harness.node.holding(OWN_READS + 1)
     harness.stateMachine.apply([putAt(1, 'before')])
     harness.node.release()
     expect(await watch.next()).toMatchObject({ created: true, header: { revision: 2 } })
@@ -91,7 +94,7 @@ describe('a member without data', () => {
   test('a new member serves status and health requests before it has caught up', async () => {
     await using harness = await newcomer()
     expect(await harness.client.call('Maintenance/Status')).toHaveProperty('version')
-    expect(await harness.client.call('Health/Check')).toMatchObject({ status: 1 })
+    expect(await harness.client.call('Health/Check')).toMatchObject({ status: 2 })
     harness.node.release()
     await harness.client.call('KV/Range', serializable)
     harness.node.hold()
@@ -100,8 +103,9 @@ describe('a member without data', () => {
 
   test('requests time out if a new member cannot reach the leader', async () => {
     await using harness = await newcomer()
-    harness.node.release()
-    harness.node.failWith(new RaftError('UNAVAILABLE', 'nobody answers'))
+    const unavailable = new RaftError('UNAVAILABLE', 'nobody answers')
+    harness.node.release(unavailable)
+    harness.node.failWith(unavailable)
     await expect(harness.client.call('KV/Range', serializable)).rejects.toMatchObject(timedOut)
   })
 })
