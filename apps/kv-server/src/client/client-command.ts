@@ -15,6 +15,8 @@ export interface ClientCommand<Flags = object, Input = object> {
    * returned values are merged into the flags.
    */
   prompt?(operands: readonly string[], flags: Flags): Promise<Input>
+  /** Whether the command also connects to members that have not caught up. Default: false. */
+  isDiagnostic?(flags: Flags): boolean
   /** Runs the command and resolves with its exit code (0 if undefined). */
   run(context: Context<Flags & Input>): Promise<number | void>
 }

@@ -22,6 +22,7 @@ export const consoleCommand: ClientCommand<{ readonly port: number }> = {
   description: 'Serves the web console locally for any Coracle or etcd cluster.',
   formats: [],
   options: [integerOption('port', 'port on 127.0.0.1').default(0, 'any free port')],
+  isDiagnostic: () => true,
   async run({ clientOptions, flags }) {
     if (flags.port > 0xffff) throw new UsageError('--port must be at most 65535')
     await using clients = new ClusterClients(clientOptions)

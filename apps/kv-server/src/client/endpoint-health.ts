@@ -23,6 +23,7 @@ export const health: ClientCommand<ClusterFlag> = {
     'Checks that each endpoint has a quorum and no active alarms. Exits with 1 otherwise.',
   formats: ['json', 'fields', 'table'],
   options: [CLUSTER],
+  isDiagnostic: () => true,
   async run(context) {
     const all = (await queryEach(context, fetchAlarms)).map(toHealth)
     const unhealthy = all.filter((each) => !each.health)

@@ -79,6 +79,7 @@ const status: ClientCommand<ClusterFlag> = {
   description: 'Prints the version, database size and Raft state of each endpoint.',
   formats: ['json', 'fields', 'table'],
   options: [CLUSTER],
+  isDiagnostic: () => true,
   async run(context) {
     const answers = await queryEach(context, ({ raw }) =>
       raw.call('etcdserverpb.Maintenance/Status'),
@@ -91,6 +92,7 @@ const hashkv: ClientCommand<ClusterFlag & { readonly rev?: number }> = {
   description: 'Prints the key-value history hash of each endpoint, for comparing members.',
   formats: ['json', 'fields', 'table'],
   options: [CLUSTER, integerOption('rev', 'maximum revision to hash (default: latest)')],
+  isDiagnostic: () => true,
   async run(context) {
     const answers = await queryEach(context, ({ raw }) =>
       raw.call('etcdserverpb.Maintenance/HashKV', { revision: context.flags.rev ?? 0 }),

@@ -24,6 +24,7 @@ const list: ClientCommand<{ readonly consistency: 'l' | 's' }> = {
   description: "Lists each member's ID, status, name, peer URLs, client URLs and learner flag.",
   formats: ['json', 'fields', 'table'],
   options: [consistency()],
+  isDiagnostic: (flags) => flags.consistency === 's',
   async run({ etcd, flags }) {
     const request = { linearizable: flags.consistency === 'l' }
     await print(listLines(await etcd.raw.call('etcdserverpb.Cluster/MemberList', request), flags))

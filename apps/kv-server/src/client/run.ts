@@ -34,7 +34,8 @@ export async function runClientCommand(
   const flags = { ...given, ...(await command.prompt?.(parser.args, given)) }
   const afterDashes = args.includes('--') ? args.slice(args.indexOf('--') + 1) : []
   try {
-    const clientOptions = await readClientOptions(flags)
+    const allowStartingMember = command.isDiagnostic?.(flags)
+    const clientOptions = { ...(await readClientOptions(flags)), allowStartingMember }
     await using etcd = openClient(clientOptions)
     return (
       (await command.run({ etcd, clientOptions, flags, operands: parser.args, afterDashes })) ?? OK

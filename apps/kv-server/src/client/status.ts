@@ -28,6 +28,7 @@ export const status: ClientCommand = {
   description:
     'Checks all members, reports problems and suggests fixes. Exits with 1 if a problem is critical.',
   formats: ['json', 'table'],
+  isDiagnostic: () => true,
   async run({ clientOptions, flags }) {
     await using clients = new ClusterClients(clientOptions)
     const facts = { ...(await pollMembers(clients)), backup: await fetchBackup(clients.any) }

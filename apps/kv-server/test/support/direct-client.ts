@@ -21,6 +21,7 @@ export function directClient(address: string, tls?: ClientTls, user?: User): Etc
     timeoutMs: 30_000,
     retry: false,
     waitForReady: false,
+    allowStartingMember: true,
     // Make requests wait for a leader instead of failing.
     metadata: { hasleader: 'false' },
   })

@@ -18,7 +18,11 @@ export function observeMembers(
 ): Observer {
   const clients = members.map((member) => ({
     member,
-    client: etcdClient({ endpoints: addressOf(member), waitForReady: false }),
+    client: etcdClient({
+      endpoints: addressOf(member),
+      waitForReady: false,
+      allowStartingMember: true,
+    }),
   }))
   return {
     observe: () =>

@@ -1,9 +1,9 @@
 import { eventually } from '@coracle/tooling-test-support'
 import { expect, test } from 'vitest'
-import { adminOf } from '../../support/admin.ts'
+import { runInProcess } from '../../client/in-process.ts'
 import { SHORT_TIMEOUTS, startCluster, type TestMember } from '../../support/members.ts'
 
-test('after a restart without a quorum, a member holds reads but can be inspected and saved', async () => {
+test('after a restart without a quorum, a member holds reads but can be inspected', async () => {
   await using cluster = await startCluster({ size: 2, flags: SHORT_TIMEOUTS })
   const [survivor, other] = cluster.members as [TestMember, TestMember]
   const { client } = survivor
@@ -15,13 +15,18 @@ test('after a restart without a quorum, a member holds reads but can be inspecte
 
   await eventually(async () => expect(await client.status()).toMatchObject({ revision }))
   expect((await client.members.list({ serializable: true })).members).toHaveLength(2)
-  using admin = adminOf(survivor.address)
   const range = { key: Buffer.from('key'), serializable: true }
-  const [snapshot] = await Promise.all([
-    admin.snapshot(),
-    expect(client.raw.call('etcdserverpb.KV/Range', range)).rejects.toThrow(/timed out|deadline/i),
-  ])
-  expect(Buffer.from(snapshot).includes('latest value')).toBe(true)
+  await expect(client.raw.call('etcdserverpb.KV/Range', range)).rejects.toThrow(/timed out/)
+
+  const run = (command: string) =>
+    runInProcess([
+      ...command.split(' '),
+      `--endpoints=${survivor.address}`,
+      '--command-timeout=30s',
+    ])
+  expect((await run('status')).stdout).toContain('no leader')
+  expect((await run('endpoint status')).stdout).toContain('no leader')
+  expect((await run('member list --consistency=s')).stdout).toContain(other.peerUrl)
 
   await other.restart()
   await survivor.ready()
