@@ -61,8 +61,8 @@ export interface GrpcServerOptions {
   /**
    * Until this promise resolves, the server does not complete the HTTP/2 handshake, so gRPC clients
    * use their other servers. A client that sends a request without waiting for the handshake is
-   * served. Up to 1,000 connections wait; the oldest is then closed. Must not reject. Default: the
-   * server is ready immediately.
+   * served. Up to 1,000 connections wait; the oldest is then closed. If it rejects, the server
+   * closes. Default: the server is ready immediately.
    */
   readonly ready?: Promise<unknown>
   readonly limits?: Partial<GrpcLimits>

@@ -91,10 +91,11 @@ class Server implements GrpcServer {
   #holdConnectionsUntil(ready: Promise<unknown>): void {
     const waiting = new WaitingConnections((socket, received) => this.#serve(socket, received))
     this.#waiting = waiting
-    void ready.finally(() => {
+    const release = (): void => {
       this.#waiting = null
       waiting.serveAll()
-    })
+    }
+    ready.then(release, () => this.close())
   }
 
   async listen(addresses: readonly string[]): Promise<void> {

@@ -63,6 +63,16 @@ test('a waiting connection is closed if the client disconnects or the server shu
   await closed
 })
 
+test('the server closes if it cannot become ready', async () => {
+  await using server = await grpcServer({
+    services: {},
+    ready: Promise.reject(new Error('no data')),
+  })
+  const [, socket] = duplexPair()
+  server.accept(socket as Socket)
+  expect(socket.destroyed).toBe(true)
+})
+
 async function settled(): Promise<void> {
   // The server flushes its frames in an immediate of its own.
   await setImmediate()

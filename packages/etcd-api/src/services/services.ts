@@ -10,6 +10,7 @@ import type { ForwardedAnswer } from './options/forwarding.ts'
 import { leaderCalls } from './context/leader-calls.ts'
 import { type Method, type Rpc, toRpc } from './context/method.ts'
 import { clusterService } from './cluster/cluster-service.ts'
+import { trackReadiness } from './cluster/readiness.ts'
 import { removeMemberData } from './cluster/removed-members.ts'
 import { electionService } from './concurrency/election-service.ts'
 import { kvCalls } from './concurrency/kv-calls.ts'
@@ -81,7 +82,7 @@ export function createEtcdServices(options: EtcdServicesOptions): EtcdServices &
 export interface MemberServices extends EtcdServices, Closable {
   readonly checkCaller: RequestLogs['checkCaller']
   readonly localMember: LocalMember
-  /** Resolves when the member stops holding requests. */
+  /** Resolves when gRPC clients may use this member. */
   readonly ready: Promise<void>
   endInitialSync(): void
 }
@@ -124,6 +125,7 @@ export function memberServices(options: EtcdServicesOptions): MemberServices {
   const calls = leaderCalls(context)
   const cluster = clusterService(context, calls, counts.promotions)
   const memberData = removeMemberData(context)
+  const readiness = trackReadiness(context)
   const quotaMonitor = monitorQuota(context)
   const watchSessions = new Set<WatchSession>()
   const inspection = inspectionService(context, { calls, registry, watchSessions })
@@ -159,6 +161,7 @@ export function memberServices(options: EtcdServicesOptions): MemberServices {
   const close = async (): Promise<void> => {
     cluster[Symbol.dispose]()
     memberData[Symbol.dispose]()
+    readiness[Symbol.dispose]()
     quotaMonitor[Symbol.dispose]()
     inspection[Symbol.dispose]()
     stopCounting()
@@ -177,7 +180,7 @@ export function memberServices(options: EtcdServicesOptions): MemberServices {
     endStreams: () => context.streams.endAll(),
     checkCaller: logs.checkCaller,
     localMember: localMember(context),
-    ready: new Promise((resolve) => context.initialSync.onceDone(resolve)),
+    ready: readiness.ready,
     endInitialSync: () => context.initialSync.end(),
     close,
     [Symbol.asyncDispose]: close,

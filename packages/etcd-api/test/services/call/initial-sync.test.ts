@@ -1,9 +1,16 @@
 /** A restarted member has data, but must not serve it before it has caught up with a leader. */
+import { setImmediate } from 'node:timers/promises'
 import { type AuthRequest, encodeCommand } from '@coracle/kv-state-machine'
 import { etcdClient } from '@coracle/etcd-client'
 import { RaftError } from '@coracle/raft-core'
 import { describe, expect, onTestFinished, test } from 'vitest'
-import { createEtcdServices, type EtcdServerOptions, type Rpc } from '../../../src/index.ts'
+import {
+  createEtcdServices,
+  type EtcdServerOptions,
+  type Rpc,
+  type RunningEtcdServer,
+} from '../../../src/index.ts'
+import { memberServices } from '../../../src/services/services.ts'
 import { FakeCall } from '../../support/fake-call.ts'
 import { outcomeOf } from '../../support/guarded.ts'
 import { type Harness, rawClient, startHarness, text } from '../../support/harness.ts'
@@ -67,7 +74,7 @@ test('a request that requires a leader waits while the member has had no time to
   const { client, node } = await restarted()
   const metadata = { hasleader: 'true' }
   const put = outcomeOf(client.call('KV/Put', { key }, { metadata }))
-  using watch = client.duplex('Watch/Watch', { metadata })
+  using watch = client.duplex('Watch/Watch', metadata)
   watch.send({ create_request: { key } })
   await Promise.race([put, node.holding(OWN_READS + 2)])
   node.changeStatus({ leader: 'b' })
@@ -168,6 +175,23 @@ describe('a member that has not caught up', () => {
   })
 })
 
+test.each([
+  ['is ready only after its automatic promotion', '1ac0de5', false],
+  ['that is promoted manually is ready when it has caught up', '1', true],
+])('a learner %s', async (_, id, isReadyAsLearner) => {
+  const { node, stateMachine, time } = await restarted()
+  const { membership } = node.status()
+  node.changeStatus({ id, membership: { ...membership, learners: [id] } })
+  const ids = { cluster: { id: 1n }, member: { id: BigInt(`0x${id}`) } }
+  await using services = memberServices({ ...ids, node, stateMachine, environment: time })
+  const isReady = () => Promise.race([services.ready.then(() => true), setImmediate(false)])
+  node.release()
+  expect(await isReady()).toBe(isReadyAsLearner)
+  node.changeStatus({ membership })
+  time.advance(100)
+  expect(await isReady()).toBe(true)
+})
+
 describe('a waiting request counts towards maxPendingBytes', () => {
   const limits = { maxPendingBytes: 15_000 }
   const large = { key: new Uint8Array(10_000) }
@@ -197,10 +221,7 @@ describe('a waiting request counts towards maxPendingBytes', () => {
       'JSON',
       ({ address }) => fetch(`http://${address}/v3/kv/range`, { method: 'POST', body: json }),
     ],
-    [
-      'an in-process client',
-      ({ server }) => server.client.raw.call('etcdserverpb.KV/Range', large),
-    ],
+    ['an in-process client', ({ server }) => (server as RunningEtcdServer).client.get(large.key)],
   ])('a linearizable read through %s', async (_, read) => {
     await using member = await startHarness({ limits })
     member.node.hold()
