@@ -18,7 +18,7 @@ scratch=$(mktemp -d)
 # The process group of the steps in the background, while they run.
 background=
 trap 'for group in $(jobs -pr); do kill -- "-$group" 2>/dev/null || true; done; rm -rf "$scratch"' EXIT
-PATH="$PATH:$scratch/usr/bin:$scratch/usr/sbin:$scratch/helm/bin:$scratch/weed/bin"
+PATH="$PATH:$scratch/usr/bin:$scratch/usr/sbin:$scratch/helm/bin:$scratch/weed/bin:$scratch/go/bin"
 # The project in which the tests of storage-level find the optional RocksDB binding.
 export CORACLE_ROCKSDB=$scratch/rocksdb
 
@@ -85,6 +85,8 @@ install_programs() {
   # The S3 server. Each test that needs it starts its own.
   has weed || micromamba create -q -y -p "$scratch/weed" -c conda-forge seaweedfs=4.18
 }
+
+install_go() { has go || micromamba create -q -y -p "$scratch/go" -c conda-forge go-nocgo=1.26; }
 
 # On Node 20, npm would skip the prebuilt binary, although the tests pass with it.
 install_rocksdb() {

@@ -4,6 +4,7 @@ export default application({
   main: 'src/main.ts',
   move: 'src/move/main.ts',
   backup: 'src/archive/main.ts',
+  restart: 'src/restart/main.ts',
   deploy: 'src/deploy/main.ts',
   'embedded-service': 'src/embedded/service.ts',
   'store-service': 'src/store/service.ts',
