@@ -97,6 +97,7 @@ export function memberClient(
     tls: tls ?? undefined,
     keepaliveIntervalMs: keepalive?.keepaliveMs,
     keepaliveTimeoutMs: keepalive?.keepaliveTimeoutMs,
+    allowStartingMember: true,
   })
   // Make requests wait for a leader instead of failing immediately.
   const metadata: Record<string, string> = { hasleader: 'false' }

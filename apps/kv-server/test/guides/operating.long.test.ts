@@ -135,7 +135,9 @@ systemctl restart coracle
   test('the documented quorum loss procedure rebuilds the cluster from one member', async () => {
     await Promise.all([b.kill(), c.kill()])
     await own.run(save)
-    await a.run(blocksOf('operate/lost-quorum')[0])
+    const [copyOffline, force] = blocksOf('operate/lost-quorum')
+    expect(await a.run(copyOffline?.replaceAll('/mnt/backup', '.'))).toContain('LAST INDEX')
+    await a.run(force)
     expect(await a.run('cat /etc/coracle.env')).not.toContain('FORCE')
     await own.run('coracle put app/greeting again')
     await addC()

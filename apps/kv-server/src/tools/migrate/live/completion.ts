@@ -120,7 +120,12 @@ async function checkLost(
 const STATUS_TIMEOUT_MS = 3_000
 
 async function fetchStatus(url: string, access: Access): Promise<Status | ClientError> {
-  await using client = etcdClient({ ...access, endpoints: url, waitForReady: false })
+  await using client = etcdClient({
+    ...access,
+    endpoints: url,
+    waitForReady: false,
+    allowStartingMember: true,
+  })
   try {
     return await client.status({ timeoutMs: STATUS_TIMEOUT_MS })
   } catch (error) {
