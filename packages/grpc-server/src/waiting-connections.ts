@@ -4,7 +4,7 @@
  * clients, such as probes, send a request without waiting, and are served immediately.
  */
 import type { Socket } from 'node:net'
-import { FRAME_HEADER_BYTES, FrameType, lengthAt } from './http2/frames.ts'
+import { FRAME_HEADER_BYTES, FrameType } from './http2/frames.ts'
 
 /** Beyond this limit, the oldest connection is closed, so that a new probe is never rejected. */
 const MAX_CONNECTIONS = 1_000
@@ -24,7 +24,7 @@ export class WaitingConnections {
 
   /** `rest` contains the bytes that followed the connection preface. */
   add(socket: Socket, rest: Uint8Array): void {
-    let received: Uint8Array = new Uint8Array(0)
+    let received = Buffer.alloc(0)
     const drop = (): void => this.#drop(socket)
     const release = (): void => {
       this.#waiting.delete(socket)
@@ -33,7 +33,7 @@ export class WaitingConnections {
     }
     const read = (bytes: Uint8Array): void => {
       received = Buffer.concat([received, bytes])
-      if (received.length > MAX_BYTES || hasRequest(received)) release()
+      if (received.length > MAX_BYTES || needsAnswer(received)) release()
     }
     this.#waiting.set(socket, release)
     socket.on('data', read).on('end', drop).on('close', drop)
@@ -56,11 +56,13 @@ export class WaitingConnections {
   }
 }
 
-function hasRequest(frames: Uint8Array): boolean {
+/** Whether the client has begun a request, or a frame that is too large to wait for. */
+function needsAnswer(frames: Buffer): boolean {
   let at = 0
   while (at + FRAME_HEADER_BYTES <= frames.length) {
-    if (frames[at + 3] === FrameType.HEADERS) return true
-    at += FRAME_HEADER_BYTES + lengthAt(frames, at)
+    const length = frames.readUIntBE(at, 3)
+    if (frames[at + 3] === FrameType.HEADERS || length > MAX_BYTES) return true
+    at += FRAME_HEADER_BYTES + length
   }
   return false
 }

@@ -36,6 +36,7 @@ test('the handshake completes only when the server is ready', async () => {
 
 test.each([
   ['a request', headers(1)],
+  ['the header of an oversized frame', Uint8Array.of(0xff, 0xff, 0xff, 0, 0, 0, 0, 0, 0)],
   ['more than 4 KiB', frame(0xff, 0, 0, new Uint8Array(5_000))],
 ])('a client that sends %s is served before the server is ready', async (_, bytes) => {
   const { client, isAnswered } = (await startServer()).connect()

@@ -142,7 +142,7 @@ export class FrameReader {
   }
 }
 
-export function lengthAt(bytes: Uint8Array, at: number): number {
+function lengthAt(bytes: Uint8Array, at: number): number {
   const length =
     ((bytes[at] as number) << 16) | ((bytes[at + 1] as number) << 8) | (bytes[at + 2] as number)
   if (length > DEFAULT_FRAME_BYTES)
