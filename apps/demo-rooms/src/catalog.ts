@@ -98,7 +98,7 @@ export async function startCatalog(
     node,
     state,
     change: (change) => node.propose(Buffer.from(JSON.stringify(change))),
-    // Its log tells this process about the others, so it must run after every restart.
+    // Its log has the addresses of the other processes, so it must run after every restart.
     isInUse: () => true,
   }
 }

@@ -61,9 +61,16 @@ export function createStore(parts: StoreParts, owner: AsyncDisposable): StoreApi
     watches.close((cause ?? unloaded) === null ? null : dependents.stopped)
   }
   node.stopped.then(stop, stop)
+  /** The ranges and transactions in progress. Loading their results can outlast the node's request. */
+  let calls = 0
+  const counted = <Value>(call: Promise<Value>): Promise<Value> => {
+    if (parts.unloading === undefined) return call
+    calls += 1
+    return call.finally(() => (calls -= 1))
+  }
   // Any member may have to expire a lease.
   parts.unloading?.users.push(
-    () => watches.isActive || dependents.isActive || stateMachine.leases().length > 0,
+    () => calls > 0 || watches.isActive || dependents.isActive || stateMachine.leases().length > 0,
   )
   const close = async (): Promise<void> => await owner[Symbol.asyncDispose]()
 
@@ -78,6 +85,17 @@ export function createStore(parts: StoreParts, owner: AsyncDisposable): StoreApi
     if (result.type === 'failure') throw new KvError(result.code)
     const pairs = await toPairs(result.kvs, environment, options)
     return { pairs, more: result.more, revision: request.revision || result.revision }
+  }
+
+  const transact: StartedKvStore['txn'] = async (txn, options = {}) => {
+    checkOptions(options)
+    const request = toTxn(txn)
+    const { succeeded, results, revision } = await execute({ type: 'txn', request }, options)
+    const pairs: KvPair[][] = []
+    // Ignore the abort signal while loading results, because the transaction was already applied.
+    for (const kvs of results.map((result) => (result.type === 'range' ? result.kvs : [])))
+      pairs.push(await toPairs(kvs, environment, {}))
+    return { succeeded, results: pairs, revision }
   }
 
   const toWatch = (keys: KvKeys, options: WatchOptions): Parameters<Watches['open']> => {
@@ -106,23 +124,14 @@ export function createStore(parts: StoreParts, owner: AsyncDisposable): StoreApi
       const pairs = toPairs(result.kvs, environment, options)
       return (pairs instanceof Promise ? await pairs : pairs)[0] ?? null
     },
-    range,
+    range: (keys, options) => counted(range(keys, options)),
     async delete(keys, options = {}) {
       checkOptions(options)
       const request = toInterval(keys)
       const { deleted, revision } = await execute({ type: 'delete-range', request }, options)
       return { deleted, revision }
     },
-    async txn(txn, options = {}) {
-      checkOptions(options)
-      const request = toTxn(txn)
-      const { succeeded, results, revision } = await execute({ type: 'txn', request }, options)
-      const pairs: KvPair[][] = []
-      // Ignore the abort signal while loading results, because the transaction was already applied.
-      for (const kvs of results.map((result) => (result.type === 'range' ? result.kvs : [])))
-        pairs.push(await toPairs(kvs, environment, {}))
-      return { succeeded, results: pairs, revision }
-    },
+    txn: (request, options) => counted(transact(request, options)),
     watch: (keys, options = {}) => watches.open(...toWatch(keys, options)),
     watchBatches: (keys, options = {}) => watches.openBatches(...toWatch(keys, options)),
     mirror: (keys, options = {}) =>

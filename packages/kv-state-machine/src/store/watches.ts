@@ -96,7 +96,12 @@ export class Watches {
   }
 
   async *#batches(request: Request, consumer: Consumer): AsyncGenerator<KvWatchBatch, void> {
-    if (this.#shouldContinue(consumer)) yield { events: [], revision: request.startRevision - 1 }
+    this.#consumers.add(consumer)
+    try {
+      if (this.#shouldContinue(consumer)) yield { events: [], revision: request.startRevision - 1 }
+    } finally {
+      this.#consumers.delete(consumer)
+    }
     for await (const batch of this.#receive(request, consumer)) {
       const events: KvEvent[] = []
       for (const { type, kv } of batch.events)

@@ -122,7 +122,7 @@ export class Pausing implements ActivityListener {
     if (leader === from || !this.#agreements.areSufficient()) this.#wakeFor(route)
   }
 
-  /** Called if another member is awake. It may have left without telling this node, and started again. */
+  /** Called if another member is awake. It may have left without notifying this node, and started again. */
   noteStart(route: Route): void {
     if (this.#agreements.setConfirmed(route, false)) this.checkMembers(true)
   }

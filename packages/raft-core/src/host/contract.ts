@@ -92,7 +92,7 @@ export interface GroupDescription {
   readonly members: readonly NodeId[]
   /** The processes whose replica does not vote, such as one that is catching up. */
   readonly learners: readonly NodeId[]
-  /** The leader's process, or null if no leader is known. */
+  /** The leader's process, or null if no leader is known, as in an unloaded group. */
   readonly leader: NodeId | null
 }
 

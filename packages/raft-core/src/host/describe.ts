@@ -9,6 +9,7 @@ import { membersOf, type View } from './view.ts'
 export async function locateGroup<Group extends HostedGroup>(
   { context, replicas, name }: Operation<Group>,
   identity: string | undefined,
+  { isPassive = false }: { readonly isPassive?: boolean } = {},
 ): Promise<{ readonly view: View; readonly leader: string | null } | undefined> {
   const locate = (poll: Poll): { view: View; leader: string | null } | undefined => {
     const group = findGroup(poll, context.id, identity)
@@ -16,9 +17,9 @@ export async function locateGroup<Group extends HostedGroup>(
   }
   const local = locate(new Map([[context.id, replicas.reportOn(name)]]))
   if (local?.leader) return local
-  const brief = locate(await replicas.poll(name, { isBrief: true }))
+  const brief = locate(await replicas.poll(name, { isBrief: true, isPassive }))
   if (brief !== undefined) return brief
-  const poll = await replicas.poll(name)
+  const poll = await replicas.poll(name, { isPassive })
   const found = locate(poll)
   if (found === undefined) checkAllReplied(poll, 'UNAVAILABLE')
   return found
@@ -27,7 +28,7 @@ export async function locateGroup<Group extends HostedGroup>(
 export async function describeGroup<Group extends HostedGroup>(
   operation: Operation<Group>,
 ): Promise<GroupDescription | undefined> {
-  const found = await locateGroup(operation, undefined)
+  const found = await locateGroup(operation, undefined, { isPassive: true })
   if (found === undefined) return undefined
   const { view, leader } = found
   return {

@@ -1,8 +1,8 @@
 /**
- * Finds the unloaded replicas that have missed something, or whose fellow members have. An unloaded replica
+ * Finds the unloaded replicas that have missed something, or whose other members have. An unloaded replica
  * neither campaigns nor polls, so its host compares its log position with the other members' instead:
  * after a start, whenever a process returns, and at long intervals. A replica that differs is loaded, and
- * the ordinary rules then update or delete it. No process has to remember whom it owes an update.
+ * the ordinary rules then update or delete it. No process has to remember which others need an update.
  */
 import { processOf } from '../groups/replica-id.ts'
 import type { NodeId } from '../types.ts'
@@ -15,7 +15,7 @@ import type { Requests } from './requests.ts'
 import { membersOf, type View } from './view.ts'
 
 /**
- * A replica's cluster and last entry. True if the replica is about to start, false if it has ended, and
+ * A replica's cluster and last entry. True if the replica is about to start, false if it was deleted or removed, and
  * null if the process has never had one.
  */
 export type ReplicaPosition = string | boolean | null
@@ -35,13 +35,14 @@ const ANY_GROUP = '*'
 
 type Batch = readonly {
   readonly name: string
-  readonly position: string
+  /** Undefined if the replica must be loaded as soon as another member responds. */
+  readonly position: string | undefined
   /** The processes of the other members. */
   readonly others: readonly NodeId[]
 }[]
 
 /** Resolves with null if the process does not respond. */
-type Ask = (names: readonly string[]) => Promise<readonly ReplicaPosition[] | null>
+type Query = (names: readonly string[]) => Promise<readonly ReplicaPosition[] | null>
 
 function positionOf({ cluster, term, index }: View): string {
   return `${cluster} ${term} ${index}`
@@ -102,27 +103,27 @@ export class PositionCheck<Group extends HostedGroup> {
   async #compareAll(processes: readonly NodeId[]): Promise<readonly NodeId[]> {
     const { shared, signal } = this.#context
     if (this.#replicas.unloaded.size === 0) return processes
-    const askers = new Map<NodeId, Ask>()
-    await Promise.all(processes.map(async (id) => askers.set(id, await this.#chooseCall(id))))
+    const queries = new Map<NodeId, Query>()
+    await Promise.all(processes.map(async (id) => queries.set(id, await this.#chooseCall(id))))
     for (const batch of this.#batches()) {
-      const compare = async ([id, ask]: [NodeId, Ask]): Promise<unknown> =>
-        (await this.#compare(id, batch, ask)) || askers.delete(id)
-      await Promise.all(Array.from(askers, compare))
+      const compare = async ([id, query]: [NodeId, Query]): Promise<unknown> =>
+        (await this.#compare(id, batch, query)) || queries.delete(id)
+      await Promise.all(Array.from(queries, compare))
       if (signal.aborted) return []
       await nextTurn(shared.environment)
     }
-    return [...askers.keys()]
+    return [...queries.keys()]
   }
 
   /** Returns false if the process does not respond. */
-  async #compare(process: NodeId, batch: Batch, ask: Ask): Promise<boolean> {
+  async #compare(process: NodeId, batch: Batch, query: Query): Promise<boolean> {
     if (this.#isLost(process)) return false
     const own = batch.filter(({ others }) => {
       // If all other members are lost, the group may have moved to any process.
       const isAlone = others.length > 0 && others.every((other) => this.#isLost(other))
       return isAlone || others.includes(process)
     })
-    const theirs = own.length === 0 ? [] : await ask(own.map(({ name }) => name))
+    const theirs = own.length === 0 ? [] : await query(own.map(({ name }) => name))
     if (theirs === null) return false
     for (const [at, { name, position, others }] of own.entries()) {
       const isUninvolved = theirs[at] === null && !others.includes(process)
@@ -133,12 +134,15 @@ export class PositionCheck<Group extends HostedGroup> {
   }
 
   /** Release 0.8 ignores `positions`. It unloads nothing, so its reports have the same information. */
-  async #chooseCall(process: NodeId): Promise<Ask> {
-    const ask: Ask = (names) => this.#requests.call(process, 'positions', [ANY_GROUP, names])
-    if ((await ask([])) !== null) return ask
+  async #chooseCall(process: NodeId): Promise<Query> {
+    const query: Query = (names) => this.#requests.call(process, 'positions', [ANY_GROUP, names])
+    if ((await query([])) !== null) return query
     return async (names) => {
       const exchanges = names.map((name) =>
-        this.#requests.call(process, 'exchange', [name, this.#replicas.reportOn(name)]),
+        this.#requests.call(process, 'exchange', [
+          name,
+          { ...this.#replicas.reportOn(name), isPassive: true },
+        ]),
       )
       const reports = await Promise.all(exchanges)
       return reports.every((report) => report !== null)
@@ -153,7 +157,7 @@ export class PositionCheck<Group extends HostedGroup> {
     let batch: Batch[number][] = []
     let bytes = 0
     for (const name of [...this.#replicas.unloaded.keys()]) {
-      const view = this.#replicas.unloadedView(name)
+      const { identity: view, needsLeader } = this.#replicas.unloadedRecord(name) ?? {}
       if (view === undefined) continue
       // JSON needs up to six bytes per character.
       const size = Math.max(POSITION_BYTES, 6 * name.length + 3)
@@ -164,7 +168,7 @@ export class PositionCheck<Group extends HostedGroup> {
       const others = membersOf(view)
         .map(processOf)
         .filter((process) => process !== this.#context.id)
-      batch.push({ name, position: positionOf(view), others })
+      batch.push({ name, position: needsLeader ? undefined : positionOf(view), others })
       bytes += size
     }
     yield batch

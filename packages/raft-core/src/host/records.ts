@@ -34,6 +34,8 @@ export interface GroupRecord {
   readonly predatesHost?: boolean | undefined
   /** Set while the replica is unloaded, to the host's `unloadEpoch`. `identity` is then exact. */
   readonly unloadedIn?: number | undefined
+  /** True if the unloaded replica needs a leader, to commit its log or to complete a membership change. */
+  readonly needsLeader?: boolean | undefined
   /** The latest group from which a replica was removed, and which may still exist elsewhere. */
   readonly left?: View | undefined
   /** The latest groups of this name that were deleted. */

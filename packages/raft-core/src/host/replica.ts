@@ -316,9 +316,17 @@ export class Replica<Group extends HostedGroup> {
   }
 
   async unload(): Promise<void> {
+    const raft = this.member?.raft
+    if (raft === undefined) return
     await this.#run?.unload()
-    const unloadedIn = this.#context.unloadEpoch
-    await this.save({ ...this.record, identity: this.view, founders: undefined, unloadedIn })
+    const isSettled = raft.commitIndex === raft.lastIndex && raft.membership.outgoing.length === 0
+    await this.save({
+      ...this.record,
+      identity: this.view,
+      founders: undefined,
+      unloadedIn: this.#context.unloadEpoch,
+      needsLeader: isSettled ? undefined : true,
+    })
   }
 
   /** The record changes first, because a replica that runs at a crash must start again afterwards. */

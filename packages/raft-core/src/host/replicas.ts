@@ -30,12 +30,14 @@ import {
   reportedPeers,
 } from './reports.ts'
 import type { Patience, Requests } from './requests.ts'
-import type { View } from './view.ts'
+import { membersOf } from './view.ts'
 
 /** How long a report waits for its replica to start, which shows the replica's members. */
 const START_WAIT_MS = 500
 /** How long a closing host gives its active groups before it closes the others. */
 const TRANSFER_WAIT_MS = 1_000
+
+export type ExchangeOptions = Patience & Pick<Report, 'isPassive'>
 
 /** The replicas of a process. Keeps them consistent with what the other processes report. */
 export class Replicas<Group extends HostedGroup> {
@@ -110,7 +112,7 @@ export class Replicas<Group extends HostedGroup> {
     }
   }
 
-  /** Keeps only the record of a replica that has ended or is unloaded. */
+  /** Keeps only the record of a replica that is deleted or unloaded. */
   forgetIfUnused(replica: Replica<Group>): void {
     const { name, record, hasStorage, isChanging } = replica
     if (isChanging || hasPendingWork(record) || this.#replicas.get(name) !== replica) return
@@ -126,9 +128,9 @@ export class Replicas<Group extends HostedGroup> {
     return this.#replicas.get(name)?.record ?? this.#ended.get(name) ?? NO_RECORD
   }
 
-  unloadedView(name: string): View | undefined {
+  unloadedRecord(name: string): GroupRecord | undefined {
     const record = this.#recordOf(name)
-    return isUnloaded(record, this.#context.unloadEpoch) ? record.identity : undefined
+    return isUnloaded(record, this.#context.unloadEpoch) ? record : undefined
   }
 
   positionOf(name: string): ReplicaPosition {
@@ -143,7 +145,7 @@ export class Replicas<Group extends HostedGroup> {
       this.get(name)?.resume()
       spawn(name, this.poll(name, { isBrief: true }))
     }
-    if (this.unloadedView(name) !== undefined) shared.pacer.add(name, update, false)
+    if (this.unloadedRecord(name) !== undefined) shared.pacer.add(name, update, false)
   }
 
   reportOn(name: string): Report {
@@ -222,26 +224,31 @@ export class Replicas<Group extends HostedGroup> {
   }
 
   /** Exchanges reports with a process. Resolves with its report, or null if it does not reply. */
-  async exchange(name: string, process: NodeId, patience?: Patience): Promise<Report | null> {
-    const own = this.reportOn(name)
-    const report = await this.#requests.call(process, 'exchange', [name, own], patience)
-    if (report !== null) await this.accept(name, report)
+  async exchange(
+    name: string,
+    process: NodeId,
+    options: ExchangeOptions = {},
+  ): Promise<Report | null> {
+    const { isPassive } = options
+    const own = { ...this.reportOn(name), isPassive }
+    const report = await this.#requests.call(process, 'exchange', [name, own], options)
+    if (report !== null) await this.accept(name, { ...report, isPassive })
     return report
   }
 
   /** Exchanges reports with all other processes. The result also has this process's report. */
-  async poll(name: string, patience?: Patience): Promise<Poll> {
+  async poll(name: string, options?: ExchangeOptions): Promise<Poll> {
     const others = this.#context.peers().filter(({ id }) => id !== this.#context.id)
     const reports = others.map(
-      async ({ id }) => [id, await this.exchange(name, id, patience)] as const,
+      async ({ id }) => [id, await this.exchange(name, id, options)] as const,
     )
     return new Map(await Promise.all(reports)).set(this.#context.id, this.reportOn(name))
   }
 
   /** Like `poll`, but also records the deletions that a majority has confirmed. */
-  async announce(name: string, patience?: Patience): Promise<Poll> {
+  async announce(name: string, options?: ExchangeOptions): Promise<Poll> {
     if (this.#replicas.get(name)?.isStopped) await this.change(name, (replica) => replica.readLog())
-    const poll = await this.poll(name, patience)
+    const poll = await this.poll(name, options)
     await this.change(name, async (replica) => {
       const { record } = replica
       const deleted = record.deleted.map((tombstone) =>
@@ -260,7 +267,7 @@ export class Replicas<Group extends HostedGroup> {
   async accept(name: string, report: Report): Promise<void> {
     // A restore takes long, and the sender must learn in the meantime that the name is in use.
     if (this.#recordOf(name).state === 'importing') return
-    await this.#awaitStart(name)
+    if (!this.#mayStayUnloaded(name, report)) await this.#awaitStart(name)
     const isCreated = await this.change(name, async (replica) => {
       await this.#applyNews(replica, report)
       replica.wakeIfNeeded(report)
@@ -269,6 +276,13 @@ export class Replicas<Group extends HostedGroup> {
       return await this.#joinIfInvited(replica, report)
     })
     if (isCreated) await this.#awaitStart(name)
+  }
+
+  /** Only a running replica can prove that the sender was removed. */
+  #mayStayUnloaded(name: string, report: Report): boolean {
+    const [own, theirs] = [this.unloadedRecord(name)?.identity, liveView(report)]
+    if (report.isPassive !== true || own === undefined) return false
+    return theirs === undefined || String(membersOf(own)) === String(membersOf(theirs))
   }
 
   async #applyNews(replica: Replica<Group>, report: Report): Promise<void> {

@@ -31,6 +31,8 @@ export interface Report extends GroupRecord {
   readonly log?: 'readable' | 'corrupt' | undefined
   /** The calls in progress on that process that would start a group. */
   readonly claims?: readonly string[] | undefined
+  /** True if the sender does not need an unloaded replica to be loaded, unless their members differ. */
+  readonly isPassive?: boolean | undefined
 }
 
 export function hasMembers(state: ReplicaState | null | undefined): state is ReplicaState {

@@ -81,14 +81,15 @@ export class Run<Group extends HostedGroup> {
     this.#stopping.abort(reason)
   }
 
-  /** Whether the node is paused, has applied its whole log, and has no user and no pending work. */
+  /** Whether the node is paused, and has no user and no work that it could do. */
   mayUnload(): boolean {
     const { member, group, transport } = this
     const { name } = this.#owner
     if (member === null || !this.isPaused || !member.isQuiet()) return false
-    const { appliedIndex, lastIndex, membership } = member.raft
-    if (appliedIndex < Math.max(lastIndex, CLUSTER_ID_INDEX)) return false
-    if (membership.outgoing.length > 0 || this.#context.shared.pacer.has(name)) return false
+    const { appliedIndex, commitIndex, lastIndex, leader } = member.raft
+    const applicableIndex = leader === null ? commitIndex : lastIndex
+    if (appliedIndex < Math.max(applicableIndex, CLUSTER_ID_INDEX)) return false
+    if (this.#context.shared.pacer.has(name)) return false
     try {
       const users = transport.raftGroup.unloading?.users ?? []
       return !users.some((isInUse) => isInUse()) && !group?.isInUse?.()

@@ -1,4 +1,4 @@
-/** Decides which replicas stay in memory. Each process decides by itself, and tells no other. */
+/** Decides which replicas stay in memory. Each process decides by itself, and notifies no other. */
 import { runAfter } from '../environment.ts'
 import { RaftError } from '../errors.ts'
 import { unlessAborted } from '../waiting.ts'
@@ -10,6 +10,7 @@ import type { Replicas } from './replicas.ts'
 const GRACE_MS = 1_000
 /** How often the host looks for a slot while calls are waiting. */
 const RETRY_MS = 50
+const SLOW_UNLOAD_MS = 500
 const MAX_WAIT_MS = 10_000
 const MAX_WAITING = 10_000
 /** Limits the time for which closing replicas blocks the other groups. */
@@ -37,7 +38,8 @@ export class Unloading<Group extends HostedGroup> {
   /** The replicas that are starting or running, least recently active first. */
   readonly #loaded = new Map<string, Usage>()
   readonly #holds = new Map<string, number>()
-  readonly #unloading = new Set<string>()
+  /** When each unload in progress began. */
+  readonly #unloading = new Map<string, number>()
   readonly #waiting = new Set<Waiter>()
   #stopTimer: (() => void) | null = null
 
@@ -121,6 +123,8 @@ export class Unloading<Group extends HostedGroup> {
       else break
       this.#waiting.delete(waiter)
     }
+    // An application's `close` may hang, and its slot must then be replaced.
+    free -= [...this.#unloading.values()].filter((atMs) => nowMs - atMs >= SLOW_UNLOAD_MS).length
     for (const [name, { requestedAtMs }] of this.#loaded) {
       if (free + this.#unloading.size >= this.#waiting.size) break
       if (nowMs - requestedAtMs >= GRACE_MS) this.#unload(name)
@@ -135,7 +139,7 @@ export class Unloading<Group extends HostedGroup> {
     const isUnused = (): boolean =>
       !this.#holds.has(name) && this.#loaded.get(name) === usage && replica?.mayUnload() === true
     if (replica?.isChanging || !isUnused()) return
-    this.#unloading.add(name)
+    this.#unloading.set(name, this.#now())
     const unloading = this.#replicas
       .change(name, async (current) => (isUnused() ? await current.unload() : undefined))
       .finally(() => {
@@ -150,7 +154,7 @@ export class Unloading<Group extends HostedGroup> {
   }
 
   #usedSlots(): number {
-    const reserved = [...this.#holds.keys(), ...this.#unloading]
+    const reserved = [...this.#holds.keys(), ...this.#unloading.keys()]
     return this.#loaded.size + reserved.filter((name) => !this.#loaded.has(name)).length
   }
 

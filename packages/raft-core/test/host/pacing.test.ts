@@ -63,10 +63,13 @@ test.each<[string, (hosts: Hosts) => unknown, (hosts: Hosts) => unknown]>([
   expect(ABC.map((id) => status(id).degraded)).toEqual([0, 0, 0])
 })
 
-test('the groups of a partitioned process pause without a leader', async () => {
+test.each<[string, (message: Message) => boolean]>([
+  ['is partitioned', ({ from, to }) => from === 'c' || to === 'c'],
+  ['cannot send', ({ from }) => from === 'c'],
+])('the groups of a process that %s pause without a leader', async (_, loses) => {
   const { hosts, status, watch } = await startCrowd()
-  hosts.network.partition('c')
-  expect(await watch('c', 15_000)).toBeLessThanOrEqual(MAX_AWAKE)
+  hosts.network.loses = loses
+  expect(await watch('c', 25_000)).toBeLessThanOrEqual(MAX_AWAKE)
   expect(status('c')).toMatchObject({ paused: NAMES.length, leaderless: NAMES })
 })
 
@@ -95,7 +98,10 @@ test('a group pauses while the disk of a follower hangs, and updates it afterwar
       start: ({ storage, ...options }, name) => {
         const append: typeof storage.append = (batch) => gate.then(() => storage.append(batch))
         const own = id === 'c' ? { storage: wrapStorage(storage, { append }) } : { storage }
-        return startRoom({ ...options, ...own, leaderPriority: id === 'a' ? 2 : 1 }, name)
+        return startRoom(
+          { ...options, ...own, maxInflightMessages: 1, leaderPriority: id === 'a' ? 2 : 1 },
+          name,
+        )
       },
     })
   await hosts.at('a').create('room', ABC)

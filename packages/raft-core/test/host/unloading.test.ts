@@ -88,13 +88,56 @@ test('a held replica serves after the other members were unloaded', async () => 
   expect(await hosts.at('a').hold('other')).toBeUndefined()
 })
 
+test('a replica that is loaded without a request finds the leader that stayed loaded', async () => {
+  const { hosts } = await startUnloaded('abc', (id) => ({
+    ...(id === 'b' && UNLOAD),
+    start: (options, name) => startRoom({ ...options, leaderPriority: id === 'a' ? 2 : 1 }, name),
+  }))
+  const { node } = (await hosts.at('b').get('room'))!
+  await pass(500)
+  expect(node.status().leader).toBe('a')
+})
+
+test('neither describe nor the polls of a failed replica load a group', async () => {
+  const { hosts, starts, launch } = await startUnloaded()
+  await hosts.stop('c')
+  await launch('c', { start: () => Promise.reject(new Error('a bad release')) })
+  await pass(20_000)
+  expect(await hosts.at('a').describe('room')).toMatchObject({ members: ABC, leader: null })
+  expect(starts).toEqual([])
+})
+
+test('a replica with uncommitted entries is unloaded without a quorum, and commits them later', async () => {
+  const { hosts, loaded } = await startUnloaded()
+  await hosts.read('a', 'room')
+  const rooms = await Promise.all(ABC.map(async (id) => (await hosts.at(id).get('room'))!))
+  const { id, node } = rooms
+    .map((room) => ({ id: room.node.id, node: room.node }))
+    .find((room) => room.node.status().role === 'leader')!
+  // Every member stores the entry, but the leader receives no acknowledgment.
+  hosts.network.loses = ({ to }) => to === id
+  const outcome = Promise.allSettled([node.propose(text('second'))])
+  await pass(50)
+  hosts.network.loses = () => true
+  await outcome
+  await until(() => loaded() === '')
+  hosts.network.heal()
+  const isCommitted = (each: string): boolean => {
+    const { hardState, lastIndex } = hosts.directory(each).groups.get('room')!.disk!.load()
+    return hardState.commitIndex === lastIndex
+  }
+  await until(() => ABC.every(isCommitted))
+})
+
 test('a replica that is in use stays loaded, also after a restart', async () => {
-  let isInUse = true
+  let isInUse = false
   const start: Options['start'] = async (options, name) => ({
     ...(await startRoom(options, name)),
     isInUse: () => isInUse,
   })
   const { hosts, restart, loaded } = await startUnloaded('abc', () => ({ ...UNLOAD, start }))
+  isInUse = true
+  await hosts.write('a', 'room', 'timer')
   await restart('abc')
   await pass(20_000)
   expect([loaded(), hosts.at('a').status().starting]).toEqual(['abc', 0])
@@ -121,47 +164,58 @@ describe.each<[string, Options, (message: Message) => boolean]>([
   ['unload', UNLOAD, () => false],
   ['do not unload', {}, () => false],
   ['run release 0.8', {}, isPositionsCall],
-])('beside processes that %s and have restarted, a process that has missed', (_, others, loses) => {
-  async function miss(change: (hosts: Hosts) => Promise<unknown>, isPartition: boolean) {
-    const cluster = await startUnloaded('abcde', (id) => (id === 'c' ? UNLOAD : others))
-    const { hosts, restart } = cluster
-    if (isPartition) hosts.network.partition('c')
-    else await hosts.stop('c')
-    await change(hosts)
-    await pass(15_000)
-    await restart('abde')
-    await pass(5_000)
-    hosts.network.loses = loses
-    if (!isPartition) await restart('c')
-    await pass(6_000)
-    return hosts
-  }
+])(
+  'alongside processes that %s and have restarted, a process that has missed',
+  (_, others, loses) => {
+    async function miss(change: (hosts: Hosts) => Promise<unknown>, isPartition: boolean) {
+      const cluster = await startUnloaded('abcde', (id) => (id === 'c' ? UNLOAD : others))
+      const { hosts, restart } = cluster
+      if (isPartition) hosts.network.partition('c')
+      else await hosts.stop('c')
+      await change(hosts)
+      await pass(15_000)
+      await restart('abde')
+      await pass(5_000)
+      hosts.network.loses = loses
+      if (!isPartition) await restart('c')
+      await pass(6_000)
+      return hosts
+    }
 
-  test.each([false, true])('a write catches up (partition: %s)', async (isPartition) => {
-    const hosts = await miss((each) => each.write('a', 'room', 'second'), isPartition)
-    expect(entriesOn(hosts, 'c')).toEqual(entriesOn(hosts, 'a'))
-  })
+    test.each([false, true])('a write catches up (partition: %s)', async (isPartition) => {
+      const hosts = await miss((each) => each.write('a', 'room', 'second'), isPartition)
+      expect(entriesOn(hosts, 'c')).toEqual(entriesOn(hosts, 'a'))
+    })
 
-  test.each([false, true])(
-    'a deletion deletes its replica (partition: %s)',
-    async (isPartition) => {
-      const hosts = await miss((each) => each.at('a').delete('room'), isPartition)
-      expect(hosts.storing('room')).toBe('')
-    },
-  )
+    test.each([false, true])(
+      'a deletion deletes its replica (partition: %s)',
+      async (isPartition) => {
+        const hosts = await miss((each) => each.at('a').delete('room'), isPartition)
+        expect(hosts.storing('room')).toBe('')
+      },
+    )
 
-  test('a move of all members deletes its replica', async () => {
-    const hosts = await miss((each) => each.at('a').move('room', { members: ['d', 'e'] }), false)
-    expect(hosts.storing('room')).toBe('de')
-  })
+    test('a move of all members deletes its replica', async () => {
+      const hosts = await miss((each) => each.at('a').move('room', { members: ['d', 'e'] }), false)
+      expect(hosts.storing('room')).toBe('de')
+    })
 
-  test('a creation creates its replica', async () => {
-    const hosts = await miss((each) => each.at('a').create('new', ABC), false)
-    expect(hosts.storing('new')).toBe('abc')
-  })
+    test('a creation creates its replica', async () => {
+      const hosts = await miss((each) => each.at('a').create('new', ABC), false)
+      expect(hosts.storing('new')).toBe('abc')
+    })
+  },
+)
+
+test('a host that has missed the call `positions` does not load its groups for the fallback', async () => {
+  const { hosts, starts, restart } = await startUnloaded()
+  hosts.network.loses = isPositionsCall
+  await restart('c')
+  await pass(10_000)
+  expect(starts).toEqual([])
 })
 
-test('a replica whose fellow members were retired finds its group on other processes', async () => {
+test('a replica whose other members were retired finds its group on other processes', async () => {
   const { hosts, restart } = await startUnloaded('abcde')
   await hosts.stop('c')
   await hosts.at('a').move('room', { members: ['d', 'e'] })
@@ -226,6 +280,27 @@ describe('maxLoadedGroups', () => {
     await hosts.write('b', '2', 'value')
     held[0]?.release()
     expect(await hosts.read('a', '3')).toEqual([])
+  })
+
+  test('unloads another group if closing one hangs', async () => {
+    let release = (): void => {}
+    const gate = new Promise<void>((resolve) => (release = resolve))
+    const hosts = await Hosts.start('a', {
+      maxLoadedGroups: 2,
+      async start(options, name) {
+        const room = await startRoom(options, name)
+        return name === '0' ? { ...room, close: () => gate } : room
+      },
+    })
+    const create = (name: string) =>
+      hosts
+        .at('a')
+        .create(name, ['a'])
+        .finally(() => pass(2_000))
+    const outcomes = []
+    for (const name of NAMES) outcomes.push(...(await Promise.allSettled([create(name)])))
+    release()
+    expect(outcomes.map(({ status }) => status)).toEqual(NAMES.map(() => 'fulfilled'))
   })
 
   test('limits the rate at which moves load groups', async () => {
