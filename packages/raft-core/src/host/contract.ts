@@ -116,7 +116,7 @@ export interface RecoverGroupOptions extends Pick<RecoveryOptions, 'firstCommand
 export interface HostPeerStatus {
   readonly id: NodeId
   /**
-   * `connecting` before the first message, `down` if the transport reports that the process has exited, and
+   * `connecting` before the first message and while unloaded groups are compared with it, `down` if the transport reports that the process has exited, and
    * `unresponsive` after a second without a reply.
    */
   readonly state: 'up' | 'connecting' | 'down' | 'unresponsive'
@@ -132,15 +132,17 @@ export interface GroupHostStatus {
   /** The number of groups whose timers are stopped, because they are idle or can make no progress. */
   readonly paused: number
   /**
-   * The number of running groups that lack a member, because its process is down or unresponsive. A group's
+   * The number of groups that lack a member, because its process is down or unresponsive. A group's
    * leader also counts a member that has not started, has failed, is catching up, or has a stalled disk.
    */
   readonly degraded?: number
   /**
-   * The number of groups that are only on disk. They count only here and in `groups`, so corruption in
-   * their data is not found until they are loaded.
+   * The number of groups that are only on disk. They are never `failed` or `leaderless`, because corruption
+   * in their data is not found until they are loaded.
    */
   readonly unloaded?: number
+  /** The number of calls that wait because `maxLoadedGroups` is reached. */
+  readonly waitingCalls?: number
   /** The other processes in `peers`. */
   readonly peers?: readonly HostPeerStatus[]
   /** The running groups that know no leader. */
@@ -280,5 +282,6 @@ export interface StartedGroupHost<Group extends HostedGroup> extends GroupHost<G
   hold(name: string, options?: Waiting): Promise<HeldGroup<Group> | undefined>
 
   /** Reports the state of all groups and peers, without contacting other processes. */
-  status(): GroupHostStatus & Required<Pick<GroupHostStatus, 'degraded' | 'unloaded' | 'peers'>>
+  status(): GroupHostStatus &
+    Required<Pick<GroupHostStatus, 'degraded' | 'unloaded' | 'waitingCalls' | 'peers'>>
 }

@@ -179,11 +179,8 @@ export async function startGroupHost<Group extends HostedGroup>(
   const replicas = new Replicas(context, requests, stored.groups)
   const moves = new Moves(context, replicas, requests)
   const unloading: Unloading<Group> = new Unloading(context, replicas)
-  const checks = [
-    new Maintenance(context, replicas, moves),
-    new PositionCheck(context, replicas, requests),
-    unloading,
-  ]
+  const positions = new PositionCheck(context, replicas, requests)
+  const checks = [new Maintenance(context, replicas, moves), positions, unloading]
 
   let isStarted = false
   let saving: Promise<unknown> | null = null
@@ -300,7 +297,7 @@ export async function startGroupHost<Group extends HostedGroup>(
     },
     list: () => [
       ...[...replicas.values()].flatMap((replica) => (replica.isLive ? replica.name : [])),
-      ...replicas.unloaded.keys(),
+      ...replicas.unloaded.names(),
     ],
     move: (name, move, how = {}) =>
       run(name, how, (operation) => moves.request(operation, moveFrom(move), identityFrom(how))),
@@ -343,7 +340,7 @@ export async function startGroupHost<Group extends HostedGroup>(
       self = peers.find((peer) => peer.id === id) ?? self
       if (!signal.aborted) network.setPeers(peers)
     },
-    status: () => statusOf(context, replicas, budgets),
+    status: () => statusOf(context, { replicas, positions, unloading, budgets }),
     stopped,
     close,
     [Symbol.asyncDispose]: close,

@@ -70,9 +70,17 @@ export class PositionCheck<Group extends HostedGroup> {
     this.#requests = requests
   }
 
+  /** Whether the process has returned, or this one has started, since their positions were compared. */
+  isPending(process: NodeId): boolean {
+    const returns = this.#context.shared.links.get(process)?.monitor.returns
+    return this.#replicas.unloaded.size > 0 && this.#checked.get(process)?.returns !== returns
+  }
+
   /** Called at regular intervals. */
   check(): void {
     const { shared, spawn } = this.#context
+    const { outdated } = this.#replicas
+    for (const name of outdated) if (!shared.pacer.has(name)) outdated.delete(name)
     const nowMs = shared.environment.now()
     if (nowMs - this.#calledAtMs > STALL_MS) this.#stalledAtMs = nowMs
     this.#calledAtMs = nowMs
@@ -156,7 +164,7 @@ export class PositionCheck<Group extends HostedGroup> {
     const maxBytes = Math.min(MAX_BATCH_BYTES, maxMessageBytes - HEADER_BYTES)
     let batch: Batch[number][] = []
     let bytes = 0
-    for (const name of [...this.#replicas.unloaded.keys()]) {
+    for (const name of [...this.#replicas.unloaded.names()]) {
       const { identity: view, needsLeader } = this.#replicas.unloadedRecord(name) ?? {}
       if (view === undefined) continue
       // JSON needs up to six bytes per character.

@@ -31,6 +31,8 @@ export class Replica<Group extends HostedGroup> {
   failure: RaftError | null = null
   /** Set when a report suggests that the next poll should not wait. */
   hasNews = false
+  /** When the replica last began to be loaded or unloaded. */
+  transitionAtMs: number = -Infinity
   readonly #context: HostContext<Group>
   #run: Run<Group> | null = null
   /** What the latest run or `readLog` knew. */
@@ -318,6 +320,7 @@ export class Replica<Group extends HostedGroup> {
   async unload(): Promise<void> {
     const raft = this.member?.raft
     if (raft === undefined) return
+    this.transitionAtMs = this.#context.shared.environment.now()
     await this.#run?.unload()
     const isSettled = raft.commitIndex === raft.lastIndex && raft.membership.outgoing.length === 0
     await this.save({
@@ -331,6 +334,7 @@ export class Replica<Group extends HostedGroup> {
 
   /** The record changes first, because a replica that runs at a crash must start again afterwards. */
   async #load(): Promise<void> {
+    if (this.isUnloaded) this.transitionAtMs = this.#context.shared.environment.now()
     try {
       if (this.isUnloaded) await this.save({ ...this.record, unloadedIn: undefined })
     } catch (cause) {

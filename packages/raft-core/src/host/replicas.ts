@@ -30,6 +30,7 @@ import {
   reportedPeers,
 } from './reports.ts'
 import type { Patience, Requests } from './requests.ts'
+import { UnloadedRecords } from './unloaded-records.ts'
 import { membersOf } from './view.ts'
 
 /** How long a report waits for its replica to start, which shows the replica's members. */
@@ -41,8 +42,9 @@ export type ExchangeOptions = Patience & Pick<Report, 'isPassive'>
 
 /** The replicas of a process. Keeps them consistent with what the other processes report. */
 export class Replicas<Group extends HostedGroup> {
-  /** The records of the unloaded replicas, as JSON, which needs the least memory. */
-  readonly unloaded: Map<string, string> = new Map()
+  readonly unloaded: UnloadedRecords = new UnloadedRecords()
+  /** The unloaded replicas that differ from another member, and wait for the pacer. */
+  readonly outdated: Set<string> = new Set()
   readonly #context: HostContext<Group>
   readonly #requests: Requests
   readonly #replicas = new Map<string, Replica<Group>>()
@@ -62,7 +64,7 @@ export class Replicas<Group extends HostedGroup> {
       const { name, hasStorage } = entry
       const record = recordOf(entry)
       if (isUnloaded(record, context.unloadEpoch) && !hasPendingWork(record))
-        this.unloaded.set(name, entry.record as string)
+        this.unloaded.add(name, record, entry.record as string)
       else if (hasStorage || hasPendingWork(record))
         this.#replicas.set(name, new Replica(context, name, record, hasStorage))
       else this.#ended.set(name, record)
@@ -75,10 +77,9 @@ export class Replicas<Group extends HostedGroup> {
 
   /** The object of an unloaded replica is temporary, so do not keep it across an `await`. */
   get(name: string): Replica<Group> | undefined {
-    if (this.unloaded.has(name)) {
-      this.#replicas.set(name, new Replica(this.#context, name, this.#recordOf(name), true))
-      this.unloaded.delete(name)
-    }
+    const record = this.unloaded.take(name)
+    if (record !== undefined)
+      this.#replicas.set(name, new Replica(this.#context, name, record, true))
     return this.#replicas.get(name)
   }
 
@@ -118,14 +119,17 @@ export class Replicas<Group extends HostedGroup> {
     if (isChanging || hasPendingWork(record) || this.#replicas.get(name) !== replica) return
     if (hasStorage && !replica.isUnloaded) return
     this.#replicas.delete(name)
-    if (hasStorage) this.unloaded.set(name, JSON.stringify(record))
+    if (hasStorage) this.unloaded.add(name, record)
     else if (record !== NO_RECORD) this.#ended.set(name, record)
   }
 
   #recordOf(name: string): GroupRecord {
-    const json = this.unloaded.get(name)
-    if (json !== undefined) return JSON.parse(json) as GroupRecord
-    return this.#replicas.get(name)?.record ?? this.#ended.get(name) ?? NO_RECORD
+    return (
+      this.#replicas.get(name)?.record ??
+      this.unloaded.get(name) ??
+      this.#ended.get(name) ??
+      NO_RECORD
+    )
   }
 
   unloadedRecord(name: string): GroupRecord | undefined {
@@ -145,7 +149,9 @@ export class Replicas<Group extends HostedGroup> {
       this.get(name)?.resume()
       spawn(name, this.poll(name, { isBrief: true }))
     }
-    if (this.unloadedRecord(name) !== undefined) shared.pacer.add(name, update, false)
+    if (this.unloadedRecord(name) === undefined) return
+    this.outdated.add(name)
+    shared.pacer.add(name, update, false)
   }
 
   reportOn(name: string): Report {

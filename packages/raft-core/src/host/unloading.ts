@@ -51,6 +51,11 @@ export class Unloading<Group extends HostedGroup> {
     context.signal.addEventListener('abort', () => this.#stopTimer?.())
   }
 
+  /** The number of calls that wait for a slot. */
+  get waiting(): number {
+    return this.#waiting.size
+  }
+
   noteStart(name: string): void {
     if (this.#context.unloadEpoch === undefined) return
     this.#touch(name, -Infinity)

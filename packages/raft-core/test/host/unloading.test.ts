@@ -61,6 +61,38 @@ test('an unloaded group does not start after a restart, a failure or a partition
   expect(starts).toEqual([])
 })
 
+test('the status counts an unloaded group that lacks a member, but not a routine load', async () => {
+  const { hosts, loaded } = await startUnloaded()
+  const problems = (id: string): number => {
+    const { starting, leaderless, degraded } = hosts.at(id).status()
+    return starting + leaderless.length + degraded
+  }
+  const writing = hosts.write('a', 'room', 'second')
+  for (let step = 0; step < 30; step++)
+    await pass(0.5).then(() => expect(ABC.map(problems)).toEqual([0, 0, 0]))
+  await writing
+  await until(() => loaded() === '')
+  await hosts.stop('c')
+  await pass(10)
+  expect(problems('a')).toBe(1)
+  hosts.keepPeers('ab')
+  expect(hosts.at('a').status()).toMatchObject({ degraded: 1, peers: [{ state: 'up' }] })
+})
+
+test('the status shows no healthy moment before a process has caught up', async () => {
+  const { hosts, launch } = await startUnloaded()
+  await hosts.stop('c')
+  await hosts.at('a').create('new', ABC)
+  await until(() => hosts.at('a').status().unloaded + hosts.at('b').status().unloaded === 4)
+  await launch('c')
+  const isHealthy = (id: string): boolean => {
+    const { starting, degraded, peers } = hosts.at(id).status()
+    return starting + degraded === 0 && peers.every(({ state }) => state === 'up')
+  }
+  await until(() => ABC.every(isHealthy))
+  expect(hosts.storing('new')).toBe('abc')
+})
+
 test('a call on an unloaded node has no effect, and says to call get', async () => {
   const { hosts, loaded } = await startUnloaded()
   const { node } = (await hosts.at('a').get('room'))!
@@ -272,7 +304,10 @@ describe('maxLoadedGroups', () => {
   test('rejects a request while all loaded groups are held, but loads a group for another member', async () => {
     const { hosts } = await startLimited()
     const held = await Promise.all(['0', '1'].map((name) => hosts.at('a').hold(name)))
-    await expect(hosts.at('a').get('2')).rejects.toMatchObject({
+    const getting = hosts.at('a').get('2')
+    await pass(1_000)
+    expect(hosts.at('a').status().waitingCalls).toBe(1)
+    await expect(getting).rejects.toMatchObject({
       code: 'UNAVAILABLE',
       message: expect.stringContaining('raise maxLoadedGroups'),
     })
