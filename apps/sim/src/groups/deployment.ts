@@ -14,6 +14,7 @@ export class Deployment {
   /** The processes that all others list as peers. */
   hosts: readonly Host[]
   readonly groups: Set<Group> = new Set()
+  readonly usedNames: Set<string> = new Set()
   /** The number of groups that were ever created. */
   created = 0
   readonly #conditions: Conditions

@@ -13,6 +13,7 @@ interface Deployment {
   readonly world: World
   readonly hosts: readonly Host[]
   readonly groups: Set<Group>
+  readonly usedNames: Set<string>
   created: number
 }
 
@@ -65,8 +66,14 @@ export class Group {
   /** Calls `create` concurrently, and retries it, on any of `callers`. */
   async create(callers: readonly Host[] = this.members): Promise<void> {
     const ids = this.members.map(({ id }) => id)
+    const isReused = this.#deployment.usedNames.has(this.name)
+    this.#deployment.usedNames.add(this.name)
     const create = (): Promise<unknown> =>
-      this.#retry('create', ids.join(), callers, (host) => host.create(this.name, ids))
+      this.#retry('create', ids.join(), callers, async (host) => {
+        const replica = await host.create(this.name, ids)
+        // A partitioned member that has missed the deletion returns the old replica, which cannot commit.
+        return isReused ? await replica.node.read() : replica
+      })
     await Promise.all(Array.from({ length: this.#world.random.whole(1, 3) }, create))
     this.#exists = true
   }
