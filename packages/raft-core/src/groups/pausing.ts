@@ -104,15 +104,15 @@ export class Pausing implements ActivityListener {
   // The other members cause the following events.
 
   /** Called before the node receives a message. */
-  noteMessage({ type, from }: Message): void {
+  noteMessage({ type, from, term }: Message): void {
     if (type === 'propose' || type === 'read-index') {
       this.#expectsRequests = true
       return this.noteRequest()
     }
-    const { id, leader } = this.#parts.member.raft
+    const { id, leader, term: ownTerm } = this.#parts.member.raft
     const route = this.#parts.routes.get(from)
     // The leader was unloaded and has started again, so its followers need not wait for a timeout.
-    if (type === 'pre-vote' && from === leader) route?.handlers.onDown?.(from)
+    if (type === 'pre-vote' && from === leader && term >= ownTerm) route?.handlers.onDown?.(from)
     if (!this.isPaused || type.endsWith('-reply')) return
     // The leader sends `wake` when it needs this node's timers.
     if (type !== 'pre-vote') return from === leader ? undefined : this.#wakeFor(route)

@@ -9,16 +9,10 @@ import type { NodeId } from '../types.ts'
 import { nextTurn } from '../waiting.ts'
 import type { HostContext } from './context.ts'
 import type { HostedGroup } from './contract.ts'
+import { positionIn, positionOf, type ReplicaPosition } from './position.ts'
 import type { Replicas } from './replicas.ts'
-import { liveView, type Report } from './reports.ts'
 import type { Requests } from './requests.ts'
-import { membersOf, type View } from './view.ts'
-
-/**
- * A replica's cluster and last entry. True if the replica is about to start, false if it was deleted or removed, and
- * null if the process has never had one.
- */
-export type ReplicaPosition = string | boolean | null
+import { membersOf } from './view.ts'
 
 /** The regular check covers an outage that was too short to be noticed. */
 const MIN_INTERVAL_MS = 60_000
@@ -43,16 +37,6 @@ type Batch = readonly {
 
 /** Resolves with null if the process does not respond. */
 type Query = (names: readonly string[]) => Promise<readonly ReplicaPosition[] | null>
-
-function positionOf({ cluster, term, index }: View): string {
-  return `${cluster} ${term} ${index}`
-}
-
-export function positionIn(report: Report, isUnloaded: boolean): ReplicaPosition {
-  if (report.state !== 'live') return report.generation < 0 ? null : false
-  const view = liveView(report)
-  return view !== undefined && (report.replica !== null || isUnloaded) ? positionOf(view) : true
-}
 
 export class PositionCheck<Group extends HostedGroup> {
   readonly #context: HostContext<Group>

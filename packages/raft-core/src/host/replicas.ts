@@ -10,7 +10,7 @@ import type { HostedGroup } from './contract.ts'
 import { isSameGroup, isSuperseded } from './identity.ts'
 import { leaderPriorityOf } from './leader-priority.ts'
 import { findUnconfirmed, latestView, type Poll } from './poll.ts'
-import { positionIn, type ReplicaPosition } from './position-check.ts'
+import { positionIn, type ReplicaPosition } from './position.ts'
 import {
   type GroupRecord,
   hasPendingWork,

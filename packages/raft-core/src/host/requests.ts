@@ -5,7 +5,7 @@ import type { SharedState } from '../groups/group-transport.ts'
 import { encodeRecord, Kind } from '../groups/records.ts'
 import type { NodeId } from '../types.ts'
 import type { Move } from './contract.ts'
-import type { ReplicaPosition } from './position-check.ts'
+import type { ReplicaPosition } from './position.ts'
 import type { Report } from './reports.ts'
 import type { View } from './view.ts'
 
