@@ -2,8 +2,9 @@ packages:
   - packages/*
   - apps/*
   - tooling/*
-  # The site is installed separately, because few contributors need its tools.
+  # These are installed separately, because few contributors need their tools.
   - '!apps/docs'
+  - '!tooling/analysis'
 
 # One version of each external dependency for the whole workspace. A comment explains each version that is not the newest.
 catalog:

@@ -11,7 +11,7 @@ permissions:
 
 jobs:
   # This needs the registry's advisory service, so it is not a job of .ci/nightly. It omits
-  # apps/docs, a separate project whose dependencies only build the manual.
+  # apps/docs and tooling/analysis, separate projects whose dependencies only build the manual and analyze the tests.
   audit:
     runs-on: ubuntu-24.04
     timeout-minutes: 10

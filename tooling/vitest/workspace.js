@@ -4,12 +4,16 @@ import { existsSync, readdirSync, readFileSync } from 'node:fs'
 import { join } from 'node:path'
 
 export const ROOT = join(import.meta.dirname, '../..')
+const INSTALLED_SEPARATELY = ['apps/docs', 'tooling/analysis']
 
 /** Returns each package's manifest and its directory relative to `root`. */
 export function workspacePackages(root = ROOT) {
   return ['packages', 'tooling', 'apps']
     .flatMap((parent) => readdirSync(join(root, parent)).map((name) => `${parent}/${name}`))
-    .filter((folder) => folder !== 'apps/docs' && existsSync(join(root, folder, 'package.json')))
+    .filter(
+      (folder) =>
+        !INSTALLED_SEPARATELY.includes(folder) && existsSync(join(root, folder, 'package.json')),
+    )
     .map((folder) => readPackage(root, folder))
 }
 
