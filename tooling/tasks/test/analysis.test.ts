@@ -1,0 +1,122 @@
+import { execFileSync } from 'node:child_process'
+import { mkdtempSync, rmSync, writeFileSync } from 'node:fs'
+import { tmpdir } from 'node:os'
+import { join } from 'node:path'
+import { expect, onTestFinished, test } from 'vitest'
+import { relatedFiles } from '../analysis/affected.js'
+import { findUnreached } from '../analysis/branches.js'
+import { changedFiles, changedLines } from '../analysis/changes.js'
+import { formatResults, isEquivalent, originalCode, sampleMutants } from '../analysis/mutants.js'
+
+const range = (first: number, last = first) => ({
+  start: { line: first, column: 2 },
+  end: { line: last, column: 7 },
+})
+const mutant = (line: number, status = 'Killed') => ({
+  fileName: 'a.ts',
+  location: range(line),
+  mutatorName: 'EqualityOperator',
+  original: 'a < b',
+  replacement: 'a <= b',
+  status,
+})
+
+test('the seed determines the sample of mutants, even if their lines move', () => {
+  const sample = (seed: number, shift = 0, size = 10): number[] => {
+    const all = Array.from({ length: 100 }, (_, line) => mutant(line + shift))
+    return sampleMutants(all, size, seed).map((each: (typeof all)[0]) => all.indexOf(each))
+  }
+  expect(sample(1)).toHaveLength(10)
+  expect(sample(1, 5)).toEqual(sample(1))
+  expect(sample(2)).not.toEqual(sample(1))
+  expect(sample(1, 0, Infinity)).toHaveLength(100)
+})
+
+test('the mutation score counts uncovered mutants as missed, and omits equivalent mutants', () => {
+  const statuses = ['Killed', 'Timeout', 'Survived', 'NoCoverage', 'Ignored']
+  const output = formatResults(statuses.map((status, line) => mutant(line, status)))
+  expect(output).toMatch(/^a.ts:3:3 survived \(EqualityOperator\)\n {2}- a < b\n {2}\+ a <= b\n/)
+  expect(output).toContain('a.ts:4:3 not covered')
+  expect(output).toContain('a.ts:5:3 equivalent')
+  expect(output).toContain('score: 50 % (2 of 4)')
+  expect(formatResults([])).toContain('score: none')
+})
+
+test('a comment records one replacement on the next line of code as equivalent', () => {
+  const source = '// Equivalent mutant: `a < b` to `a <= b`.\n// Reason.\n  a < b\n  a < b'
+  expect(isEquivalent(source, mutant(2))).toBe(true)
+  expect(isEquivalent(source, { ...mutant(2), replacement: 'a >= b' })).toBe(false)
+  expect(isEquivalent(source, mutant(3))).toBe(false)
+})
+
+test('the original code of a mutant can span lines', () => {
+  expect(originalCode('  a < b;\n  c < d;', range(0))).toBe('a < b')
+  expect(originalCode('  a < b;\n  c < d;', range(0, 1))).toBe('a < b;\n  c < d')
+})
+
+test("a branch's changes include uncommitted work, but not later commits of its base", () => {
+  const root = mkdtempSync(join(tmpdir(), 'coracle-changes-'))
+  onTestFinished(() => rmSync(root, { recursive: true }))
+  const config = ['user.name=t', 'user.email=t@example.com', 'commit.gpgsign=false']
+  const git = (...args: string[]) =>
+    execFileSync('git', [...config.flatMap((each) => ['-c', each]), ...args], { cwd: root })
+  const write = (file: string, lines: string) =>
+    writeFileSync(join(root, file), lines.replaceAll(/./g, '$&\n'))
+  const commit = (file: string, lines: string) => {
+    write(file, lines)
+    git('add', '.')
+    git('commit', '-qm', file)
+  }
+  git('init', '-qb', 'main')
+  commit('edited', 'abcdefg')
+  git('branch', 'work')
+  commit('later', 'a')
+  git('checkout', '-q', 'work')
+  commit('edited', 'Xbcdefg')
+  write('edited', 'XbdeYZfg')
+  write('new', 'a')
+
+  expect(changedFiles(root, 'main')).toEqual(['edited', 'new'])
+  expect(changedLines(root, 'main', 'edited')).toEqual([
+    [1, 1],
+    [5, 6],
+  ])
+  expect(changedLines(root, 'main', 'new')).toEqual([[1, Infinity]])
+})
+
+const SIM = 'apps/sim/test/a.long.test.ts'
+const CHART = 'apps/kv-server/test/a.long.test.ts'
+const DOCS = 'tooling/tasks/test/a.long.test.ts'
+const SERVER = 'tooling/processes/src/products.ts'
+
+test.each([
+  ['packages/raft-core/src/index.ts', [SIM, DOCS, SERVER]],
+  ['packages/raft-core/test/a.test.ts', []],
+  ['apps/sim/src/main.ts', [SIM]],
+  ['apps/kv-server/deploy/chart/values.yaml', [SIM, CHART, SERVER]],
+  ['apps/docs/start/service.md', [DOCS]],
+  ['apps/docs/internals/testing.md', []],
+  ['.ci/nightly', [DOCS]],
+])('a change to %s also affects %j', (file, others) => {
+  expect(relatedFiles([file], [SIM, CHART, DOCS])).toEqual([file, ...others])
+})
+
+test('a change to the lock file affects all long tests', () => {
+  expect(relatedFiles(['pnpm-lock.yaml'], [SIM, CHART])).toEqual([SIM, CHART])
+})
+
+test('code is unreached if no bundle reached it, and an unreached function is listed once', () => {
+  const copy = (counts: number[]) => ({
+    fnMap: { 0: { decl: range(10), loc: range(10, 20) } },
+    f: { 0: 0 },
+    branchMap: [1, 11].map((line) => ({ type: 'if', loc: range(line), locations: [{}, {}] })),
+    b: [counts, [0, 0]],
+  })
+  const unreachedFunction = { kind: 'function', line: 10, column: 2 }
+  expect(findUnreached([copy([3, 0])])).toEqual({
+    total: 5,
+    reached: 1,
+    unreached: [{ kind: 'else', line: 1, column: 2 }, unreachedFunction],
+  })
+  expect(findUnreached([copy([3, 0]), copy([0, 1])]).unreached).toEqual([unreachedFunction])
+})
