@@ -22,6 +22,16 @@ export class CoverageTable {
     return this.#faults.filter((fault) => this.#rows.get(`fault: ${fault}`)?.times === 0)
   }
 
+  /** A line about the linearizability searches, or null if there were none. */
+  get searches(): string | null {
+    const times = (result: string): number =>
+      this.#rows.get(`linearizability: ${result}`)?.times ?? 0
+    const total = times('conclusive') + times('inconclusive')
+    return total === 0
+      ? null
+      : `${times('inconclusive')} of ${total} linearizability searches were inconclusive`
+  }
+
   toString(): string {
     const rows = [...this.#rows].toSorted(([a], [b]) => (a < b ? -1 : 1))
     const lines = rows.map(

@@ -85,6 +85,7 @@ async function run({ from, count, seconds, ...how }: Arguments): Promise<Outcome
   })
   progress.end()
   if (how.coverage) console.log(coverage.toString())
+  if (coverage.searches !== null) console.log(coverage.searches)
   if (failures.length === 0)
     console.log(`all invariants held; fingerprint ${hash(fingerprints.join(' '))}`)
   // Check fault coverage only in the default configuration. The other configurations do not support

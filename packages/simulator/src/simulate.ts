@@ -66,7 +66,7 @@ export interface Report {
   /** @deprecated Renamed to `trace`. */
   readonly story: readonly string[]
   readonly tally: Tally
-  /** The number of faults, events and request outcomes, by name. */
+  /** The number of faults, events, request outcomes and linearizability searches, by name. */
   readonly coverage: Readonly<Record<string, number>>
 }
 
@@ -138,7 +138,13 @@ export async function simulate<Input, Output>(
     failed: (id, cause) => violated('no unexpected stop', `${id} stopped: ${tellCause(cause)}`),
   })
   for (const property of options.properties ?? PROPERTIES)
-    observers.add(property.watch((why) => violated(property.name, why), cluster))
+    observers.add(
+      property.watch(
+        (why) => violated(property.name, why),
+        cluster,
+        (name) => coverage.add(name),
+      ),
+    )
   const membershipHistory = new MembershipHistory(cluster, () => {})
   const history = new AppliedHistory()
   observers.add(membershipHistory.observer)

@@ -140,7 +140,8 @@ export type Violated = (why: string) => void
 /** An invariant, checked throughout the simulation. */
 export interface Property {
   readonly name: string
-  watch(violated: Violated, world: WorldView): Observer
+  /** `count` increments the named counter in the report's `coverage`. */
+  watch(violated: Violated, world: WorldView, count?: (name: string) => void): Observer
 }
 
 /** A read-only, global view of the simulated cluster. */

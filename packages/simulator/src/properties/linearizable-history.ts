@@ -3,7 +3,7 @@ import type { Recorded } from '../observers/observer.ts'
 import type { Property } from '../observers/observer.ts'
 import { numberOf } from '../machine/observed-machine.ts'
 
-/** Search limit. Most histories need a few thousand steps; inconclusive results are ignored. */
+/** Search limit. Most histories need a few thousand steps; an inconclusive search is only counted. */
 const MAX_STEPS = 200_000
 
 /**
@@ -12,7 +12,7 @@ const MAX_STEPS = 200_000
  */
 export const linearizableHistory: Property = {
   name: 'linearizability',
-  watch(violated, world) {
+  watch(violated, world, count) {
     const { model } = world.workload
     if (model === undefined) return {}
     const history: Recorded[] = []
@@ -25,6 +25,9 @@ export const linearizableHistory: Property = {
         return returnedAt === undefined ? [] : [{ ...operation, returnedAt }]
       })
       const verdict = checkLinearizability(model, known, { maxSteps: MAX_STEPS })
+      count?.(
+        `linearizability: ${verdict.linearizable === 'unknown' ? 'inconclusive' : 'conclusive'}`,
+      )
       if (verdict.linearizable === false) violated(verdict.explanation)
     }
     return {
