@@ -58,6 +58,16 @@ describe.runIf(process.platform === 'linux')('.ci/nightly', () => {
     expect(patches?.toSorted()).toEqual(readdirSync(join(ROOT, 'apps/sim/mutations')).toSorted())
   })
 
+  test('simulates new seeds in every run, and prints them', async () => {
+    const firstSeed = async () => {
+      const { output } = await run('seeds-tables', 'simulate() { echo "$@"; }')
+      const [seed] = /(?<=--from )\d+/.exec(output) ?? expect.unreachable()
+      expect(output.split('=== all steps')[1]).toContain(`seeds of tables from ${seed}`)
+      return seed
+    }
+    expect(await firstSeed()).not.toBe(await firstSeed())
+  })
+
   test('the slow tests exist, and include none of the core packages', async () => {
     const { output } = await run('slow-tests', PRINT_STEPS)
     const files = output.match(/\S+\.test\.ts/g) ?? expect.unreachable()
