@@ -105,7 +105,7 @@ function sourcesOf(folder) {
     .flatMap((map) => readJson(map).sources.map((file) => nameOf(resolve(dirname(map), file))))
   return [...new Set(sources)]
     .filter((file) => file.startsWith(`${folder}/src/`) && !file.includes('/conformance/'))
-    .toSorted()
+    .toSorted((a, b) => a.localeCompare(b))
 }
 
 /** Prints the gaps of a package, and returns its summary. */

@@ -55,7 +55,7 @@ const OUTCOMES = {
   RuntimeError: 'crashed the test run',
 }
 
-/** Lists each mutant that no test detected, followed by the score. */
+/** Lists each mutant that did not fail a test, followed by the score. */
 export function formatResults(mutants) {
   const count = (...statuses) => mutants.filter(({ status }) => statuses.includes(status)).length
   const detected = count('Killed', 'Timeout')
@@ -63,7 +63,7 @@ export function formatResults(mutants) {
   const score = total === 0 ? 'none' : `${Math.floor((100 * detected) / total)} %`
   const counts = Object.entries(OUTCOMES).map(([status, name]) => `${count(status)} ${name}`)
   return [
-    ...mutants.filter(({ status }) => !['Killed', 'Timeout'].includes(status)).map(formatMutant),
+    ...mutants.filter(({ status }) => status !== 'Killed').map(formatMutant),
     `score: ${score} (${detected} of ${total}); ${counts.join(', ')}`,
   ].join('\n')
 }

@@ -35,7 +35,8 @@ test('the seed determines the sample of mutants, even if their lines move', () =
 test('the mutation score counts uncovered mutants as missed, and omits equivalent mutants', () => {
   const statuses = ['Killed', 'Timeout', 'Survived', 'NoCoverage', 'Ignored']
   const output = formatResults(statuses.map((status, line) => mutant(line, status)))
-  expect(output).toMatch(/^a.ts:3:3 survived \(EqualityOperator\)\n {2}- a < b\n {2}\+ a <= b\n/)
+  expect(output).toMatch(/^a.ts:2:3 timed out/)
+  expect(output).toContain('a.ts:3:3 survived (EqualityOperator)\n  - a < b\n  + a <= b\n')
   expect(output).toContain('a.ts:4:3 not covered')
   expect(output).toContain('a.ts:5:3 equivalent')
   expect(output).toContain('score: 50 % (2 of 4)')
