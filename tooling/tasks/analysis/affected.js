@@ -1,7 +1,7 @@
 /** Extends a list of changed files with the dependencies that are not imports. */
 import { join } from 'node:path'
-import { requiredBuilds, SERVER } from '../../vitest/global-setup.js'
-import { ROOT, workspacePackages } from '../../vitest/workspace.js'
+import { requiredBuilds, SERVER } from '@coracle/tooling-vitest/global-setup'
+import { ROOT, workspacePackages } from '@coracle/tooling-vitest/workspace'
 
 /** Every test that starts the built server imports this file. */
 const STARTS_SERVER = 'tooling/processes/src/products.ts'

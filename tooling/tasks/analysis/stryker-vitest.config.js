@@ -1,5 +1,5 @@
 /** Runs the quick tests of the package in the working directory under Stryker. */
-import { testProjects } from '../../vitest/projects.js'
+import { testProjects } from '@coracle/tooling-vitest/projects'
 
 const [project] = testProjects('quick')
 
