@@ -67,6 +67,12 @@ test.each<Kind>(['hangs', 'has no leader', 'is down'])(
   },
 )
 
+test('dials the next address before the connection to an unresponsive address times out', async () => {
+  const { etcd, asked } = await startMembers(['hangs', 'serves'], { connectTimeoutMs: 600_000 })
+  await etcd.put('k', '')
+  expect(asked).toEqual([1])
+})
+
 test('retries a failed address last, regardless of DNS result order', async () => {
   const kinds: Kind[] = ['has no leader', 'serves', 'has no leader']
   const trace = (): void => void addresses.reverse()

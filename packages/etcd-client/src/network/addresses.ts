@@ -33,14 +33,15 @@ export class Addresses {
   }
 
   /**
-   * Marks `address` as failed, or all addresses that the last socket tried if it is undefined.
-   * Returns false if none remain.
+   * Returns a copy in which `address` has failed, or all addresses that the last socket tried if it
+   * is undefined. Returns null if none remain.
    */
-  leave(address: string | undefined): boolean {
-    const before = this.#remaining.length
+  without(address: string | undefined): Addresses | null {
     const failed = address === undefined ? this.#offered : [address]
-    for (const each of failed) this.#failed.add(each)
-    this.#remaining = this.#remaining.filter((each) => !this.#failed.has(each))
-    return this.#remaining.length > 0 && this.#remaining.length < before
+    const rest = new Addresses()
+    for (const each of [...this.#failed, ...failed]) rest.#failed.add(each)
+    rest.#remaining = this.#remaining.filter((each) => !rest.#failed.has(each))
+    const { length } = rest.#remaining
+    return length > 0 && length < this.#remaining.length ? rest : null
   }
 }

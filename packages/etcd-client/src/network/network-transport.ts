@@ -1,6 +1,8 @@
 /** The network transport. Uses one endpoint address at a time and fails over to the next. */
+import { AbortScope } from '../call/abort.ts'
 import { detached } from '../call/async-context.ts'
 import { type Carrier, type Connection, NotSentError } from '../call/carrier.ts'
+import { after, systemEnvironment } from '../call/environment.ts'
 import { Addresses } from './addresses.ts'
 import { dial, reasonOf, type Route } from './dial.ts'
 import type { Endpoint } from './endpoint.ts'
@@ -14,8 +16,15 @@ import type { NetworkSettings } from './options.ts'
 const MAX_CONNECTIONS = 128
 /** How long calls fail with the cached error after all endpoints have failed. */
 const REDIAL_PAUSE_MS = 20
+/**
+ * How long a handshake may take before the next address is dialed too, as in Happy Eyeballs
+ * (RFC 8305). A starting member accepts connections but does not complete the handshake.
+ */
+const DIAL_DELAY_MS = 250
 
 interface DialTarget {
+  /** The endpoint's position in the list. */
+  readonly index: number
   readonly endpoint: Endpoint
   readonly addresses: Addresses
   /** The remote IP address, set once connected. */
@@ -63,54 +72,78 @@ export class NetworkTransport implements Carrier {
     if ([...this.#connections].filter(({ isDraining }) => !isDraining).length >= MAX_CONNECTIONS)
       throw new NotSentError(`all streams of ${MAX_CONNECTIONS} connections are in use`)
     const { endpoints } = this.#settings
-    const reasons: string[] = []
+    // Aborted by the first completed handshake, which closes the other connections.
+    using race = new AbortScope(this.#closed.signal)
+    const attempts: Promise<string | null>[] = []
     // If some of the current endpoint's addresses are skipped as failed, revisit the endpoint at
     // the end.
     let turns = endpoints.length + (this.#addresses.hasFailures ? 1 : 0)
-    while (turns > 0 && !this.#closed.signal.aborted) {
-      const target: DialTarget = {
-        endpoint: endpoints[this.#current] as Endpoint,
-        addresses: this.#addresses,
-      }
-      try {
-        return await this.#add(target)
-      } catch (error) {
-        reasons.push(`${formatTarget(target)} (${reasonOf(error)})`)
-        this.#failOver(target)
-        if (this.#addresses !== target.addresses) turns -= 1
-      }
+    while (turns > 0 && !race.signal.aborted) {
+      const index = this.#current
+      const target = { index, endpoint: endpoints[index] as Endpoint, addresses: this.#addresses }
+      const attempt = this.#attempt(target, race)
+      attempts.push(attempt)
+      await waitUpTo(DIAL_DELAY_MS, attempt)
+      if (race.signal.aborted) break
+      this.#advance(target)
+      if (!this.#addresses.hasFailures) turns -= 1
     }
+    const reasons = await Promise.all(attempts)
+    if (reasons.includes(null)) return
     const error = new NotSentError(`cannot connect to ${[...new Set(reasons)].join(', ')}`)
     this.#failure = { error, until: performance.now() + REDIAL_PAUSE_MS }
     throw error
   }
 
-  async #add(target: DialTarget): Promise<void> {
-    const { endpoint, addresses } = target
+  /** Resolves with null if the target has become the current endpoint, or with an error message. */
+  async #attempt(target: DialTarget, race: AbortController): Promise<string | null> {
+    const { index, endpoint, addresses } = target
     const route: Route = {
       lookup: addresses.lookup,
       reached: (address) => (target.address = address),
     }
-    const dialed = await dial(endpoint, route, this.#settings, this.#closed.signal)
-    const connection: Http2Connection = new Http2Connection(endpoint, dialed, this.#settings, {
-      failed: () => this.#failOver(target),
-      closed: () => this.#connections.delete(connection),
-    })
-    this.#connections.add(connection)
-    if (!connection.hasCapacity) throw new Error('the server is not accepting streams')
+    try {
+      const dialed = await dial(endpoint, route, this.#settings, race.signal)
+      const connection: Http2Connection = new Http2Connection(endpoint, dialed, this.#settings, {
+        failed: () => this.#failOver(target),
+        closed: () => this.#connections.delete(connection),
+      })
+      this.#connections.add(connection)
+      if (!connection.hasCapacity) throw new Error('the server is not accepting streams')
+    } catch (error) {
+      if (!race.signal.aborted) this.#failOver(target)
+      return `${formatTarget(target)} (${reasonOf(error)})`
+    }
+    race.abort()
+    this.#current = index
+    this.#addresses = addresses
+    return null
   }
 
   /**
    * Reconnects even if there is only one address, because a load balancer may pick another member.
    */
-  #failOver({ endpoint, addresses, address }: DialTarget): void {
-    if (addresses === this.#addresses && !addresses.leave(address)) {
-      this.#current = (this.#current + 1) % this.#settings.endpoints.length
-      this.#addresses = new Addresses()
-    }
+  #failOver(target: DialTarget): void {
+    this.#advance(target)
     for (const connection of this.#connections)
-      if (connection.endpoint === endpoint.name) connection.retire()
+      if (connection.endpoint === target.endpoint.name) connection.retire()
   }
+
+  /** Selects the next address or endpoint, unless the client has already left the target. */
+  #advance({ addresses, address }: DialTarget): void {
+    if (addresses !== this.#addresses) return
+    const rest = addresses.without(address)
+    if (rest === null) this.#current = (this.#current + 1) % this.#settings.endpoints.length
+    this.#addresses = rest ?? new Addresses()
+  }
+}
+
+function waitUpTo(delayMs: number, work: Promise<unknown>): Promise<unknown> {
+  let cancel: (() => void) | undefined
+  const delay = new Promise<void>(
+    (resolve) => (cancel = after(systemEnvironment, delayMs, resolve)),
+  )
+  return Promise.race([work, delay]).finally(cancel)
 }
 
 /** Appends the IP address unless the endpoint name already contains it. */

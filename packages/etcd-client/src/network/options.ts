@@ -13,7 +13,8 @@ export interface ClientTls
 export interface NetworkOptions {
   /**
    * Member endpoints as an array or comma-separated string: `host:port`, `http(s)://host:port` or
-   * `unix(s)://path`. The client fails over in the given order. Default: `127.0.0.1:2379`.
+   * `unix(s)://path`. The client fails over in the given order. If a handshake takes over 250 ms,
+   * it also dials the next address, and keeps the first to respond. Default: `127.0.0.1:2379`.
    */
   readonly endpoints?: string | readonly string[] | undefined
   /**
@@ -37,7 +38,7 @@ export interface NetworkOptions {
   /**
    * Whether to connect to a Coracle member that has not caught up since it started. Such a member
    * reports its status and member list, but holds other requests, so use this only for diagnostics.
-   * Default: false, which skips the member after `connectTimeoutMs`.
+   * Default: false, which skips the member.
    */
   readonly allowStartingMember?: boolean | undefined
 }
