@@ -8,6 +8,11 @@ import { FRAME_HEADER_BYTES, FrameType } from './http2/frames.ts'
 
 /** Beyond this limit, the oldest connection is closed, so that a new probe is never rejected. */
 const MAX_CONNECTIONS = 1_000
+/**
+ * Some clients, such as npm's etcd3, queue calls on a connection without a deadline, and try another
+ * server only when it closes.
+ */
+const MAX_WAIT_MS = 5_000
 /** A waiting client sends only a few small frames. One that sends more is served. */
 const MAX_BYTES = 4_096
 
@@ -26,16 +31,19 @@ export class WaitingConnections {
   add(socket: Socket, rest: Uint8Array): void {
     let received = Buffer.alloc(0)
     const drop = (): void => this.#drop(socket)
+    const deadline = setTimeout(drop, MAX_WAIT_MS).unref()
     const release = (): void => {
+      clearTimeout(deadline)
       this.#waiting.delete(socket)
       socket.off('data', read).off('end', drop).off('close', drop)
       if (!socket.destroyed) this.#serve(socket, received)
     }
     const read = (bytes: Uint8Array): void => {
       received = Buffer.concat([received, bytes])
-      if (received.length > MAX_BYTES || needsAnswer(received)) release()
+      if (received.length > MAX_BYTES || needsResponse(received)) release()
     }
     this.#waiting.set(socket, release)
+    socket.once('close', () => clearTimeout(deadline))
     socket.on('data', read).on('end', drop).on('close', drop)
     read(rest)
     const [oldest = socket] = this.#waiting.keys()
@@ -57,7 +65,7 @@ export class WaitingConnections {
 }
 
 /** Whether the client has begun a request, or a frame that is too large to wait for. */
-function needsAnswer(frames: Buffer): boolean {
+function needsResponse(frames: Buffer): boolean {
   let at = 0
   while (at + FRAME_HEADER_BYTES <= frames.length) {
     const length = frames.readUIntBE(at, 3)

@@ -3,7 +3,7 @@ import { once } from 'node:events'
 import type { Socket } from 'node:net'
 import { duplexPair } from 'node:stream'
 import { setImmediate } from 'node:timers/promises'
-import { expect, onTestFinished, test } from 'vitest'
+import { expect, onTestFinished, test, vi } from 'vitest'
 import { FrameType } from '../src/http2/frames.ts'
 import { grpcServer } from '../src/index.ts'
 import { frame, headers, join, PREFACE, SETTINGS } from './raw-client.ts'
@@ -18,7 +18,7 @@ async function startServer() {
     const [client, socket] = duplexPair()
     server.accept(socket as Socket)
     client.write(join(PREFACE, SETTINGS))
-    return { client, socket, isAnswered: () => client.readableLength > 0 }
+    return { client, socket, hasResponse: () => client.readableLength > 0 }
   }
   return { server, connect, resolve }
 }
@@ -28,10 +28,10 @@ test('the handshake completes only when the server is ready', async () => {
   const early = connect()
   early.client.write(frame(FrameType.PING, 0, 0, new Uint8Array(8)))
   await settled()
-  expect(early.isAnswered()).toBe(false)
+  expect(early.hasResponse()).toBe(false)
   resolve()
-  await expect.poll(early.isAnswered).toBe(true)
-  await expect.poll(connect().isAnswered).toBe(true)
+  await expect.poll(early.hasResponse).toBe(true)
+  await expect.poll(connect().hasResponse).toBe(true)
 })
 
 test.each([
@@ -39,12 +39,12 @@ test.each([
   ['the header of an oversized frame', Uint8Array.of(0xff, 0xff, 0xff, 0, 0, 0, 0, 0, 0)],
   ['more than 4 KiB', frame(0xff, 0, 0, new Uint8Array(5_000))],
 ])('a client that sends %s is served before the server is ready', async (_, bytes) => {
-  const { client, isAnswered } = (await startServer()).connect()
+  const { client, hasResponse } = (await startServer()).connect()
   for (const part of [bytes.subarray(0, 2), bytes.subarray(2)]) {
     await settled()
     client.write(part)
   }
-  await expect.poll(isAnswered).toBe(true)
+  await expect.poll(hasResponse).toBe(true)
 })
 
 test('the oldest of more than 1,000 waiting connections is closed', async () => {
@@ -52,6 +52,19 @@ test('the oldest of more than 1,000 waiting connections is closed', async () => 
   const sockets = Array.from({ length: 1_001 }, () => connect().socket)
   await settled()
   expect(sockets.flatMap(({ destroyed }, at) => (destroyed ? at : []))).toEqual([0])
+})
+
+test('a connection is closed after waiting for 5 s, unless it is being served', async () => {
+  const { connect } = await startServer()
+  vi.useFakeTimers({ toFake: ['setTimeout', 'clearTimeout'] })
+  onTestFinished(() => void vi.useRealTimers())
+  const [waiting, served] = [connect(), connect()]
+  served.client.write(headers(1))
+  await settled()
+  vi.advanceTimersByTime(4_999)
+  expect(waiting.socket.destroyed).toBe(false)
+  vi.advanceTimersByTime(1)
+  expect([waiting.socket.destroyed, served.socket.destroyed]).toEqual([true, false])
 })
 
 test('a waiting connection is closed if the client disconnects or the server shuts down', async () => {
