@@ -7,6 +7,8 @@ import { etcdClient } from '../src/index.ts'
 import { framed } from '../src/network/framing.ts'
 
 const DIAL_DELAY_MS = 250
+const PREFACE_BYTES = 24
+const HEADERS = 1
 
 beforeEach(() => {
   vi.useFakeTimers({ toFake: ['setInterval', 'clearInterval'] })
@@ -79,3 +81,28 @@ test('lists the endpoints in order if their concurrent connections all fail', as
     `cannot connect to ${endpoints.map((each) => `${each} (no response within 3000 ms)`).join(', ')}`,
   )
 })
+
+test('allowStartingMember prompts a starting member only after dialing every endpoint', async () => {
+  const first = await startMember({ isReady: false })
+  const second = await startMember({ isReady: false })
+  const endpoints = [first.endpoint, second.endpoint]
+  await using etcd = etcdClient({ endpoints, allowStartingMember: true })
+  const put = etcd.put('k', '')
+  const received: Buffer[] = []
+  const unprompted = (await first.accepted()).on('data', (bytes: Buffer) => received.push(bytes))
+  const closed = once(unprompted, 'close')
+  vi.advanceTimersByTime(DIAL_DELAY_MS)
+  await second.accepted()
+  vi.advanceTimersByTime(DIAL_DELAY_MS)
+  first.serve(await first.accepted())
+  await Promise.all([put, closed])
+  expect(first.paths).toEqual(['/grpc.health.v1.Health/Check', PUT])
+  expect(frameTypes(Buffer.concat(received))).not.toContain(HEADERS)
+})
+
+function frameTypes(bytes: Buffer): number[] {
+  const types = []
+  for (let at = PREFACE_BYTES; at < bytes.length; at += 9 + bytes.readUIntBE(at, 3))
+    types.push(bytes.readUInt8(at + 3))
+  return types
+}

@@ -4,6 +4,7 @@ import { type BackupFacts, fetchBackup } from '../console/health/backup.ts'
 import { diagnose, type Finding } from '../console/health/diagnosis.ts'
 import {
   ClusterClients,
+  pollJoiningMembers,
   pollMembers,
   type ClusterStatus,
   type PolledMember,
@@ -31,13 +32,28 @@ export const status: ClientCommand = {
   isDiagnostic: () => true,
   async run({ clientOptions, flags }) {
     await using clients = new ClusterClients(clientOptions)
-    const facts = { ...(await pollMembers(clients)), backup: await fetchBackup(clients.any) }
-    const findings = diagnose(facts)
+    const { facts, findings } = await pollMembers(clients).then(
+      async (polled) => {
+        const all = { ...polled, backup: await fetchBackup(clients.any) }
+        return { facts: all, findings: diagnose(all) }
+      },
+      async (error: unknown) => describeJoining(await pollJoiningMembers(clients, error)),
+    )
     if (flags.writeOut === 'json')
       await printIgnoringEpipe([JSON.stringify({ ...facts, findings })])
     else await printIgnoringEpipe(formatStatus(facts, findings))
     return findings.some(({ severity }) => severity === 'critical') ? 1 : 0
   },
+}
+
+/** Without a member list, `diagnose` would mistake these members for a cluster without a quorum. */
+function describeJoining(members: readonly PolledMember[]) {
+  const findings = members.map(({ id }): Finding => ({
+    severity: 'critical',
+    text: `Member ${id} has not received any data from a leader yet, so it cannot list the members.`,
+    advice: 'Check its log. To check the cluster, pass only the other members to `--endpoints`.',
+  }))
+  return { facts: { clusterId: '', members, alarms: [], elections: [], backup: null }, findings }
 }
 
 function* formatStatus(

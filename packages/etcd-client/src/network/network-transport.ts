@@ -71,17 +71,19 @@ export class NetworkTransport implements Carrier {
     if (this.#failure !== null && performance.now() < this.#failure.until) throw this.#failure.error
     if ([...this.#connections].filter(({ isDraining }) => !isDraining).length >= MAX_CONNECTIONS)
       throw new NotSentError(`all streams of ${MAX_CONNECTIONS} connections are in use`)
-    const { endpoints } = this.#settings
+    const { endpoints, allowStartingMember } = this.#settings
     // Aborted by the first completed handshake, which closes the other connections.
     using race = new AbortScope(this.#closed.signal)
     const attempts: Promise<string | null>[] = []
+    // Starting members are accepted only in a second pass, so that a ready member is preferred.
+    const secondPass = allowStartingMember ? endpoints.length : 0
     // If some of the current endpoint's addresses are skipped as failed, revisit the endpoint at
     // the end.
-    let turns = endpoints.length + (this.#addresses.hasFailures ? 1 : 0)
+    let turns = endpoints.length + secondPass + (this.#addresses.hasFailures ? 1 : 0)
     while (turns > 0 && !race.signal.aborted) {
       const index = this.#current
       const target = { index, endpoint: endpoints[index] as Endpoint, addresses: this.#addresses }
-      const attempt = this.#attempt(target, race)
+      const attempt = this.#attempt(target, race, turns <= secondPass)
       attempts.push(attempt)
       await waitUpTo(DIAL_DELAY_MS, attempt)
       if (race.signal.aborted) break
@@ -96,14 +98,19 @@ export class NetworkTransport implements Carrier {
   }
 
   /** Resolves with null if the target has become the current endpoint, or with an error message. */
-  async #attempt(target: DialTarget, race: AbortController): Promise<string | null> {
+  async #attempt(
+    target: DialTarget,
+    race: AbortController,
+    allowStartingMember: boolean,
+  ): Promise<string | null> {
     const { index, endpoint, addresses } = target
     const route: Route = {
       lookup: addresses.lookup,
       reached: (address) => (target.address = address),
     }
     try {
-      const dialed = await dial(endpoint, route, this.#settings, race.signal)
+      const settings = { ...this.#settings, allowStartingMember }
+      const dialed = await dial(endpoint, route, settings, race.signal)
       const connection: Http2Connection = new Http2Connection(endpoint, dialed, this.#settings, {
         failed: () => this.#failOver(target),
         closed: () => this.#connections.delete(connection),

@@ -36,8 +36,9 @@ export interface NetworkOptions {
    */
   readonly keepaliveTimeoutMs?: number | undefined
   /**
-   * Whether to connect to a Coracle member that has not caught up since it started. Such a member
-   * reports its status and member list, but holds other requests, so use this only for diagnostics.
+   * Whether to connect to a Coracle member that has not caught up since it started, if no other
+   * endpoint responds within 250 ms. Such a member reports its status and, if it has data, its member
+   * list. It holds other requests, so use this only for diagnostics.
    * Default: false, which skips the member.
    */
   readonly allowStartingMember?: boolean | undefined

@@ -112,6 +112,28 @@ export async function pollMembers(
   }
 }
 
+/**
+ * Polls only the configured endpoints, after {@link pollMembers} has failed with `error`. A joining
+ * member reports its status, but cannot list the members. Rethrows `error` if no such member responds.
+ */
+export async function pollJoiningMembers(
+  clients: ClusterClients,
+  error: unknown,
+): Promise<readonly PolledMember[]> {
+  if (!(error instanceof ClientError) || isAuthError(error)) throw error
+  const polled = await Promise.all(
+    [clients.options.endpoints ?? []].flat().map(async (endpoint) => {
+      const report = await fetchReport(clients.at(endpoint), {})
+      if (report instanceof ClientError || report.status.appliedIndex !== 0) return []
+      const { id, status } = report
+      return { id, name: '', isLearner: false, clientUrls: [endpoint], endpoint, status }
+    }),
+  )
+  const members = polled.flat()
+  if (members.length === 0) throw error
+  return members
+}
+
 /** Merges peer liveness, alarms and election history into a cluster-wide view. */
 export function combineReports(
   members: readonly PolledMember[],
@@ -151,9 +173,13 @@ async function fetchReport(etcd: EtcdClient, options: CallOptions): Promise<Poll
   } catch (error) {
     if (!(error instanceof ClientError)) throw error
     // An auth error does not mean that the member is down.
-    if (error.code === Code.PERMISSION_DENIED || error.code === Code.INVALID_ARGUMENT) throw error
+    if (isAuthError(error)) throw error
     return error
   }
+}
+
+function isAuthError({ code }: ClientError): boolean {
+  return code === Code.PERMISSION_DENIED || code === Code.INVALID_ARGUMENT
 }
 
 /**

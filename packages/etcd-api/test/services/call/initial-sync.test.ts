@@ -120,10 +120,10 @@ describe('a member that has not caught up', () => {
     const starting = await restarted()
     await using healthy = await startHarness()
     const endpoints = [starting.address, healthy.address]
-    await using client = etcdClient({ endpoints, connectTimeoutMs: 200 })
+    await using client = etcdClient({ endpoints })
     await client.put('key', 'value')
     expect(healthy.stateMachine.revision).toBe(2)
-    await using tool = etcdClient({ endpoints, allowStartingMember: true })
+    await using tool = etcdClient({ endpoints: starting.address, allowStartingMember: true })
     expect(await tool.raw.call('grpc.health.v1.Health/Check')).toMatchObject(NOT_SERVING)
   })
 
