@@ -143,7 +143,7 @@ export function memberServices(options: EtcdServicesOptions): MemberServices {
     'v3electionpb.Election': electionService(context, queue, kv),
     'grpc.reflection.v1.ServerReflection': reflectionService(),
     'grpc.reflection.v1alpha.ServerReflection': reflectionService(),
-    'grpc.health.v1.Health': healthService(context),
+    'grpc.health.v1.Health': healthService(readiness),
   }
   for (const schema of METHODS) {
     const method = logs.observePermits(schema, methods[schema.service]?.[schema.method])
@@ -153,7 +153,7 @@ export function memberServices(options: EtcdServicesOptions): MemberServices {
     rpcs.set(path, timed(counted.count(inspection.record(logs.observe(rpc)))))
   }
   const endpoints = new Map<string, Endpoint>([
-    ...healthEndpoints(context, healthMetrics(registry)),
+    ...healthEndpoints(context, readiness, healthMetrics(registry)),
     ['/version', versionEndpoint()],
     ['/debug/vars', debugVarsEndpoint(options.node)],
     ['/metrics', metricsEndpoint(metrics)],

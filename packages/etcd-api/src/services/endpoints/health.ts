@@ -1,5 +1,6 @@
 /** Health endpoints: /health for general use, and /livez and /readyz for Kubernetes probes. */
 import type { Call } from '../call/call.ts'
+import type { Readiness } from '../cluster/readiness.ts'
 import type { ServiceContext } from '../context/context.ts'
 import type { HealthCounts } from '../metrics/health-metrics.ts'
 import { unexpected } from '../../protocol/errors.ts'
@@ -17,10 +18,13 @@ const diskHealth: Check = async ({ options: { stateMachine } }) => {
     : `${fault.kind} fault${fault.file === null ? '' : ` in ${fault.file}`}`
 }
 
-const STARTING = 'this member has not caught up since it started'
-
-const serializableRead: Check = async (context, call) =>
-  (await diskHealth(context, call)) ?? (context.initialSync.isDone ? null : STARTING)
+/** Returns the reason why the member does not serve clients yet, or null if it is ready. */
+function describeStartup({ initialSync }: ServiceContext, { isReady }: Readiness): string | null {
+  if (isReady) return null
+  return initialSync.isDone
+    ? 'this member is a learner that awaits promotion'
+    : 'this member has not caught up since it started'
+}
 
 const linearizableRead: Check = async (context, call) => {
   try {
@@ -40,12 +44,13 @@ const nonLearner: Check = async ({ isRestricted }) =>
 /** A starting member is live: restarting it would not help it to catch up. */
 const LIVE: Readonly<Record<string, Check>> = { serializable_read: diskHealth }
 
-const READY: Readonly<Record<string, Check>> = {
+const readyChecks = (readiness: Readiness): Readonly<Record<string, Check>> => ({
   data_corruption: dataCorruption,
-  serializable_read: serializableRead,
+  serializable_read: async (context, call) =>
+    (await diskHealth(context, call)) ?? describeStartup(context, readiness),
   linearizable_read: linearizableRead,
   non_learner: nonLearner,
-}
+})
 
 /** Lists active cluster alarms, adding NOSPACE if the local disk is full. */
 function listAlarms({ options: { stateMachine, isDiskFull } }: ServiceContext): readonly string[] {
@@ -58,12 +63,13 @@ function listAlarms({ options: { stateMachine, isDiskFull } }: ServiceContext): 
 /** Returns the health endpoints by path, including a subpath for each check. */
 export function healthEndpoints(
   context: ServiceContext,
+  readiness: Readiness,
   counts: HealthCounts,
 ): ReadonlyMap<string, Endpoint> {
   const endpoints = new Map<string, Endpoint>([
-    ['/health', (request) => overall(context, counts, request)],
+    ['/health', (request) => overall(context, readiness, counts, request)],
   ])
-  for (const [type, checks] of Object.entries({ livez: LIVE, readyz: READY })) {
+  for (const [type, checks] of Object.entries({ livez: LIVE, readyz: readyChecks(readiness) })) {
     const counted = Object.fromEntries(
       Object.entries(checks).map(([name, check]) => [
         name,
@@ -92,10 +98,11 @@ type EndpointRequest = Parameters<Endpoint>[0]
 /** Handles `/health`. If a check fails, the JSON response gives the first failure as `reason`. */
 async function overall(
   context: ServiceContext,
+  readiness: Readiness,
   counts: HealthCounts,
   { query, call }: EndpointRequest,
 ): Promise<EndpointResponse> {
-  const reason = await findFault(context, query, call)
+  const reason = await findFault(context, readiness, query, call)
   const isHealthy = reason === ''
   counts.overall(isHealthy)
   return json(isHealthy ? 200 : 503, { health: String(isHealthy), reason })
@@ -103,6 +110,7 @@ async function overall(
 
 async function findFault(
   context: ServiceContext,
+  readiness: Readiness,
   query: URLSearchParams,
   call: Call,
 ): Promise<string> {
@@ -111,10 +119,11 @@ async function findFault(
   if (alarm !== undefined) return `ALARM ${alarm}`
   const fault = await diskHealth(context, call)
   if (fault !== null) return `DISK ERROR:${fault}`
-  if (query.get('serializable') === 'true')
-    return context.initialSync.isDone ? '' : `RANGE ERROR:${STARTING}`
-  if (context.leadership.leader === null) return 'RAFT NO LEADER'
-  const problem = await linearizableRead(context, call)
+  const needsQuorum = query.get('serializable') !== 'true'
+  if (needsQuorum && context.leadership.leader === null) return 'RAFT NO LEADER'
+  const problem =
+    (needsQuorum ? await linearizableRead(context, call) : null) ??
+    describeStartup(context, readiness)
   return problem === null ? '' : `RANGE ERROR:${problem}`
 }
 

@@ -7,18 +7,17 @@ import {
 } from '@coracle/etcd-protocol/wire'
 import { Code } from '@coracle/grpc-server'
 import type { Call } from '../call/call.ts'
-import type { ServiceContext } from '../context/context.ts'
-import type { InitialSync } from '../context/initial-sync.ts'
+import type { Readiness } from '../cluster/readiness.ts'
 import { type Method, serverStream, unary } from '../context/method.ts'
 import { EtcdError } from '../../protocol/errors.ts'
 
-export function healthService({ initialSync }: ServiceContext): Record<string, Method> {
+export function healthService(readiness: Readiness): Record<string, Method> {
   const onLearner = (): boolean => true
   const always = { onLearner, duringStartup: () => null }
   return {
-    Check: unary((request: HealthCheckRequest) => check(initialSync, request), always),
+    Check: unary((request: HealthCheckRequest) => check(readiness, request), always),
     Watch: serverStream(
-      (request: HealthCheckRequest, call) => watch(initialSync, request, call),
+      (request: HealthCheckRequest, call) => watch(readiness, request, call),
       always,
     ),
   }
@@ -30,26 +29,26 @@ export function healthService({ initialSync }: ServiceContext): Record<string, M
  */
 const NAMES: ReadonlySet<string> = new Set(['', ...METHODS.map(({ service }) => service)])
 
-function check(sync: InitialSync, request: HealthCheckRequest): HealthCheckResponse {
+function check(readiness: Readiness, request: HealthCheckRequest): HealthCheckResponse {
   if (!NAMES.has(request.service)) throw new EtcdError(Code.NOT_FOUND, 'unknown service')
-  return { status: sync.isDone ? Status.SERVING : Status.NOT_SERVING }
+  return { status: readiness.isReady ? Status.SERVING : Status.NOT_SERVING }
 }
 
 /** Sends the status and keeps the stream open. The status changes only when startup completes. */
 async function* watch(
-  sync: InitialSync,
+  readiness: Readiness,
   request: HealthCheckRequest,
   call: Call,
 ): AsyncGenerator<HealthCheckResponse> {
   const over = new Promise<void>((resolve) => call.onceOver(resolve))
   const first = NAMES.has(request.service)
-    ? check(sync, request)
+    ? check(readiness, request)
     : { status: Status.SERVICE_UNKNOWN }
   yield first
   if (first.status === Status.NOT_SERVING) {
-    const done = new Promise<void>((resolve) => call.onceOver(sync.onceDone(resolve)))
+    const done = new Promise<void>((resolve) => call.onceOver(readiness.onceReady(resolve)))
     await Promise.race([done, over])
-    if (sync.isDone) yield { status: Status.SERVING }
+    if (readiness.isReady) yield { status: Status.SERVING }
   }
   await over
 }

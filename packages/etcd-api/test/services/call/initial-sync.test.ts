@@ -192,6 +192,27 @@ test.each([
   expect(await isReady()).toBe(true)
 })
 
+test('health checks fail until a learner has been promoted automatically', async () => {
+  const time = stagedTime()
+  const id = '1ac0de5'
+  await using member = await startHarness({ environment: time }, (node) => {
+    const membership = { ...node.status().membership, learners: [id] }
+    node.changeStatus({ id, role: 'follower', leader: 'b', membership })
+  })
+  const { address, client, node } = member
+  const paths = ['/health', '/health?serializable=true', '/readyz/serializable_read', '/livez']
+  const probe = () =>
+    Promise.all(paths.map(async (path) => (await fetch(`http://${address}${path}`)).status))
+  expect(await probe()).toEqual([503, 503, 503, 200])
+  const statuses = client.each('Health/Watch')[Symbol.asyncIterator]()
+  expect((await statuses.next()).value).toMatchObject({ status: 2 })
+  node.changeStatus({ membership: { ...node.status().membership, learners: [] } })
+  time.advance(100)
+  expect((await statuses.next()).value).toMatchObject({ status: 1 })
+  await statuses.return?.(undefined)
+  expect(await probe()).toEqual([200, 200, 200, 200])
+})
+
 describe('a waiting request counts towards maxPendingBytes', () => {
   const limits = { maxPendingBytes: 15_000 }
   const large = { key: new Uint8Array(10_000) }
