@@ -140,12 +140,14 @@ describe('a running watch', () => {
     expect(again.arrived).toBe(0)
   })
 
-  test('a watch continues if the password is set to the same value', async () => {
+  test('a watch continues if the password is set to the same value, but its token is revoked', async () => {
     const server = await guarded()
     using watch = await watching(server, server.tokens.ann)
     await server.manage('Auth/UserChangePassword', { name: 'ann', password: 'ann' })
     await server.manage('KV/Put', { key })
     expect(await watch.next()).toMatchObject({ events: [{ kv: { key: 'k' } }] })
+    const read = server.client.call('KV/Range', { key }, { metadata: { token: server.tokens.ann } })
+    expect(await outcomeOf(read)).toMatchObject({ details: 'etcdserver: invalid auth token' })
   })
 
   test('a watch is not affected by token expiry or by changes to other users', async () => {
