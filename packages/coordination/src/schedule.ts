@@ -67,8 +67,8 @@ export async function schedule(lock: Lock, options: ScheduleOptions, job: Job): 
 
 /**
  * Runs the job at each scheduled time. Also returns after a failure, so that the caller releases
- * leadership. Another process then gets to try, and a job that timed out but is still running loses
- * its `held` and `token`.
+ * leadership. Another process can then make the next attempt, and a job that timed out but is still
+ * running loses its `held` and `token`.
  */
 async function runTicks(
   lock: Lock,

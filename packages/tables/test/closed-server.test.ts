@@ -34,7 +34,7 @@ test.each(['idle', 'busy'])('a worker that is %s stops when the server closes', 
   expect(reported.filter((message) => message === REPORT)).toHaveLength(1)
 })
 
-test('live queries end, and calls reject with CLOSED', async () => {
+test('live queries close, and calls reject with CLOSED', async () => {
   const { server, db, reported } = await start(TABLES)
   const counts = db.watch(({ users }) => users.count())[Symbol.asyncIterator]()
   await counts.next()

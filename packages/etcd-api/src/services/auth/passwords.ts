@@ -13,8 +13,8 @@ export interface Passwords extends AsyncDisposable {
   /** Hashes a password for storage. Rejects if the password exceeds bcrypt's length limit. */
   hash(password: string, call: Cancellable): Promise<string>
   /**
-   * Like `hash`, but returns `current` if it has the same password and cost. Streams end when their
-   * user's hash changes. The duration does not reveal whether the password matches.
+   * Like `hash`, but returns `current` if it has the same password and cost. Streams close when
+   * their user's hash changes. The duration does not reveal whether the password matches.
    */
   rehash(password: string, current: string | null, call: Cancellable): Promise<string>
   /**
