@@ -169,7 +169,8 @@ export class LevelStorage implements Storage {
     const hardState = await writes.readRecord(HARD_STATE_KEY, readHardState)
     const owner = (await writes.readRecord(OWNER_KEY, readOwner)) ?? null
     const snapshots = await openSnapshots({ database, writes, collector })
-    collector.add(entryKeys(0, outline.compacted.index + 1))
+    // A scan is costly even if it finds nothing, and a host opens thousands of groups.
+    if (outline.compacted.index > 0) collector.add(entryKeys(0, outline.compacted.index + 1))
     this.#outline = outline
     const stored = {
       hardState: hardState ?? INITIAL_HARD_STATE,

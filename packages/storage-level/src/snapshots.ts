@@ -54,8 +54,8 @@ export async function openSnapshots(parts: Dependencies): Promise<Snapshots> {
     newest = null
   }
   await files.removeAllExcept(newest?.file ? kept : null)
-  collector.add(chunkKeys(0, kept))
-  collector.add(chunkKeys(kept + 1, used + 1))
+  if (last !== undefined && kept > 0) collector.add(chunkKeys(0, kept))
+  if (used > kept) collector.add(chunkKeys(kept + 1, used + 1))
   const snapshots = new SnapshotManager(new LevelSnapshots(parts, used + 1), newest)
   if (newest?.file && !files.isEnabled) {
     await files.checkSpaceForMove(bytes)

@@ -17,7 +17,7 @@
 import { Reader, Writer } from '../codec/bytes.ts'
 import type { ActivityListener, GroupMember } from '../contracts/group-context.ts'
 import { type Environment, runAfter } from '../environment.ts'
-import type { Message } from '../messages.ts'
+import type { Message, PreVote } from '../messages.ts'
 import type { NodeId } from '../types.ts'
 import { Agreements } from './agreements.ts'
 import type { Route } from './links.ts'
@@ -58,6 +58,7 @@ export class Pausing implements ActivityListener {
   /** True if the node must wake even if its agreements hold. */
   #isDue = false
   #mayLeave = false
+  #hasCampaigned = false
   #stopTimer: (() => void) | null = null
 
   constructor(parts: Dependencies) {
@@ -104,7 +105,8 @@ export class Pausing implements ActivityListener {
   // The other members cause the following events.
 
   /** Called before the node receives a message. */
-  noteMessage({ type, from, term }: Message): void {
+  noteMessage(message: Message): void {
+    const { type, from, term } = message
     if (type === 'propose' || type === 'read-index') {
       this.#expectsRequests = true
       return this.noteRequest()
@@ -113,6 +115,7 @@ export class Pausing implements ActivityListener {
     const route = this.#parts.routes.get(from)
     // The leader was unloaded and has started again, so its followers need not wait for a timeout.
     if (type === 'pre-vote' && from === leader && term >= ownTerm) route?.handlers.onDown?.(from)
+    if (message.type === 'pre-vote' && leader === null) this.#replaceCandidate(message)
     if (!this.isPaused || type.endsWith('-reply')) return
     // The leader sends `wake` when it needs this node's timers.
     if (type !== 'pre-vote') return from === leader ? undefined : this.#wakeFor(route)
@@ -120,6 +123,14 @@ export class Pausing implements ActivityListener {
     if (leader === id && route !== undefined) return this.noteStart(route)
     // A follower that cannot reach a healthy leader must not keep the group awake.
     if (leader === from || !this.#agreements.areSufficient()) this.#wakeFor(route)
+  }
+
+  /** The host may have left the first election to a member that cannot win it (host/run.ts). */
+  #replaceCandidate({ lastLog }: PreVote): void {
+    const { member, isHosted } = this.#parts
+    if (!isHosted || this.#hasCampaigned || lastLog.index === 0 || lastLog.index >= member.raft.lastIndex) return
+    this.#hasCampaigned = true
+    member.seekLeader()
   }
 
   /** Called if another member is awake. It may have left without notifying this node, and started again. */

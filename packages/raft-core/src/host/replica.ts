@@ -5,7 +5,7 @@ import { LostLogError, RaftError } from '../errors.ts'
 import { formatReplicaId } from '../groups/replica-id.ts'
 import { RECOVERY_TERM_STEP } from '../node/recover-cluster.ts'
 import { CLUSTER_ID_INDEX } from '../protocol/cluster-id.ts'
-import { type NodeId, type Peer, ORIGIN } from '../types.ts'
+import { type NodeId, ORIGIN } from '../types.ts'
 import { inGroup } from '../warnings.ts'
 import type { HostContext } from './context.ts'
 import type { HostedGroup, Move } from './contract.ts'
@@ -13,7 +13,7 @@ import { effectError } from './effects.ts'
 import { ancestorsAfter, drawIdentity } from './identity.ts'
 import { asCreated, asRemoved, type GroupRecord, hasPendingWork, isUnloaded } from './records.ts'
 import type { ReplicaState, Report } from './reports.ts'
-import { Run } from './run.ts'
+import { Run, type StartHints } from './run.ts'
 import { readStoredView } from './stored-view.ts'
 import { type View, viewOf } from './view.ts'
 
@@ -254,7 +254,7 @@ export class Replica<Group extends HostedGroup> {
   }
 
   /** Starts the node, unless it is running or starting. `get` has the outcome. */
-  start(contacts?: readonly Peer[]): void {
+  start(hints: StartHints = {}): void {
     const { isRolledBack, recovery } = this.record
     if (this.#run !== null || isRolledBack === true || recovery !== undefined) return
     const { pacer, environment } = this.#context.shared
@@ -263,7 +263,7 @@ export class Replica<Group extends HostedGroup> {
     this.#cancelRetry = null
     this.#log = undefined
     const startMs = environment.now()
-    const run: Run<Group> = new Run(this.#context, this, contacts, {
+    const run: Run<Group> = new Run(this.#context, this, hints, {
       onStart: () => (this.failure = null),
       onEnd: (cause, isRemoved) => {
         if (environment.now() - startMs > MAX_RETRY_MS) this.#retryMs = MIN_RETRY_MS
@@ -286,7 +286,7 @@ export class Replica<Group extends HostedGroup> {
     if (this.isStarted || this.#cancelRetry !== null) return
     const resuming = this.change(async () => {
       if (this.isLive && this.#cancelRetry === null)
-        await this.settleRecovery().then(() => this.#load())
+        await this.settleRecovery().then(() => this.#load({ isBackground: true }))
       else if (!this.isLive && this.hasStorage) await this.discard(asRemoved(this.record))
     })
     this.#context.spawn(this.name, resuming)
@@ -333,7 +333,7 @@ export class Replica<Group extends HostedGroup> {
   }
 
   /** The record changes first, because a replica that runs at a crash must start again afterwards. */
-  async #load(): Promise<void> {
+  async #load(hints?: StartHints): Promise<void> {
     if (this.isUnloaded) this.transitionAtMs = this.#context.shared.environment.now()
     try {
       if (this.isUnloaded) await this.save({ ...this.record, unloadedIn: undefined })
@@ -342,7 +342,7 @@ export class Replica<Group extends HostedGroup> {
       this.#context.onFailure(message)
       throw new RaftError('UNAVAILABLE', message, { cause })
     }
-    this.start()
+    this.start(hints)
   }
 
   #openStorage(): Storage {

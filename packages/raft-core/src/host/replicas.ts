@@ -3,7 +3,7 @@ import { RaftError } from '../errors.ts'
 import type { Contact, Need } from '../groups/dispatcher.ts'
 import { formatReplicaId, parseReplicaId, processOf } from '../groups/replica-id.ts'
 import type { NodeId } from '../types.ts'
-import { AbortScope, sleep } from '../waiting.ts'
+import { AbortScope, nextTurn, sleep } from '../waiting.ts'
 import { inGroup } from '../warnings.ts'
 import type { HostContext } from './context.ts'
 import type { HostedGroup } from './contract.ts'
@@ -37,6 +37,7 @@ import { membersOf } from './view.ts'
 const START_WAIT_MS = 500
 /** How long a closing host gives its active groups before it closes the others. */
 const TRANSFER_WAIT_MS = 1_000
+const CLOSE_BATCH = 100
 
 export type ExchangeOptions = Patience & Pick<Report, 'isPassive'>
 
@@ -226,7 +227,13 @@ export class Replicas<Group extends HostedGroup> {
       const closing = Promise.all(first.map((replica) => replica.close()))
       await Promise.race([closing, sleep(shared.environment, TRANSFER_WAIT_MS, waiting.signal)])
     }
-    await Promise.all(all.map((replica) => replica.close()))
+    const closing: Promise<void>[] = []
+    for (let at = 0; at < all.length; at += CLOSE_BATCH) {
+      // Peers still need replies, to learn quickly that a requested group has lost its leader.
+      if (at > 0 && isOrderly) await nextTurn(shared.environment)
+      closing.push(...all.slice(at, at + CLOSE_BATCH).map((replica) => replica.close()))
+    }
+    await Promise.all(closing)
   }
 
   /** Exchanges reports with a process. Resolves with its report, or null if it does not reply. */
@@ -342,7 +349,7 @@ export class Replicas<Group extends HostedGroup> {
       predatesHost: report.predatesHost,
     } as const
     await replica.create(fields, [report])
-    replica.start(peers)
+    replica.start({ contacts: peers })
     return true
   }
 

@@ -21,6 +21,12 @@ interface Owner {
   readonly record: GroupRecord
 }
 
+export interface StartHints {
+  readonly contacts?: readonly Peer[] | undefined
+  /** True if no call on this process waits for the replica. */
+  readonly isBackground?: boolean
+}
+
 interface RunEvents {
   onStart(): void
   /** Called once the transport and the storage are closed. `cause` is null after a normal close. */
@@ -42,7 +48,7 @@ export class Run<Group extends HostedGroup> {
   constructor(
     context: HostContext<Group>,
     owner: Owner,
-    contacts: readonly Peer[] | undefined,
+    { contacts, isBackground = false }: StartHints,
     events: RunEvents,
   ) {
     const { name, record } = owner
@@ -57,7 +63,9 @@ export class Run<Group extends HostedGroup> {
     const first = record.founders
       ? { membership: bootstrapMembership(record.founders) }
       : contacts && { contacts }
-    this.started = this.#startNode({ ...first, transport, storage, signal: this.signal })
+    // The preferred member starts at about the same time. If it wins, no transfer is needed.
+    const patience = isBackground && this.#hasPreferredPeer() && { initialElectionTickAdvance: 0 }
+    this.started = this.#startNode({ ...first, ...patience, transport, storage, signal: this.signal })
     const release = (): Promise<void> =>
       transport.close().then(() => storage[Symbol.asyncDispose]())
     this.ended = this.#watch(events, release).finally(() => this.#stopping.abort())
@@ -128,8 +136,17 @@ export class Run<Group extends HostedGroup> {
     return voters === undefined ? cluster === undefined : initialIdentity(voters) === own.id
   }
 
+  #hasPreferredPeer(): boolean {
+    const { id, shared } = this.#context
+    const { name, record } = this.#owner
+    const isPreferred = (process: NodeId): boolean =>
+      leaderPriorityOf(name, process) > leaderPriorityOf(name, id) &&
+      shared.links.get(process)?.monitor.isLost() === false
+    return record.founders === undefined && (record.identity?.voters ?? []).map(processOf).some(isPreferred)
+  }
+
   async #startNode(
-    own: Pick<GroupOptions, 'transport' | 'storage' | 'signal' | 'membership' | 'contacts'>,
+    own: Pick<GroupOptions, 'transport' | 'storage'> & Partial<GroupOptions>,
   ): Promise<Group> {
     const { nodeOptions, options, warn } = this.#context
     const { name, id } = this.#owner

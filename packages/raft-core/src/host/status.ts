@@ -24,8 +24,14 @@ export function statusOf<Group extends HostedGroup>(
   { replicas, positions, unloading, budgets }: Parts<Group>,
 ): ReturnType<StartedGroupHost<Group>['status']> {
   const { links, environment } = context.shared
-  const isLost = (node: NodeId): boolean =>
-    processOf(node) !== context.id && (links.get(processOf(node))?.monitor.isLost() ?? true)
+  const lost = new Map<NodeId, boolean>()
+  const isLost = (node: NodeId): boolean => {
+    if (!lost.has(node)) {
+      const process = processOf(node)
+      lost.set(node, process !== context.id && (links.get(process)?.monitor.isLost() ?? true))
+    }
+    return lost.get(node) === true
+  }
   const { unloaded, outdated } = replicas
   const counts = {
     groups: unloaded.size,
@@ -50,8 +56,8 @@ export function statusOf<Group extends HostedGroup>(
     if (isUnloaded) counts.unloaded += 1
     if (member !== null && member.raft.leader === member.raft.id) counts.leading += 1
     const isRoutine = isUnloaded || replica.transitionAtMs > settledBeforeMs
-    const members = member?.raft.membership.peers.map(({ id }) => id) ?? record.identity?.voters
-    if (members?.some(isLost) || (!isRoutine && member?.lacksFollower())) counts.degraded += 1
+    const hasLostMember = member?.raft.membership.peers.some(({ id }) => isLost(id)) ?? record.identity?.voters.some(isLost)
+    if (hasLostMember || (!isRoutine && member?.lacksFollower())) counts.degraded += 1
     if (isRoutine) continue
     if (member === null) counts.starting += Number(failure === null && !isStopped)
     else if (member.raft.leader === null) leaderless.push(name)

@@ -1,5 +1,5 @@
 import { assert } from '../errors.ts'
-import type { PreVote, PreVoteReply, RequestVote, RequestVoteReply } from '../messages.ts'
+import type { Message, PreVote, PreVoteReply, RequestVote, RequestVoteReply } from '../messages.ts'
 import { type NodeId, ORIGIN, type Position } from '../types.ts'
 import { isBootstrapBlocked, isFirstElection, mayBootstrap } from './bootstrap.ts'
 import { ownCluster } from './cluster-id.ts'
@@ -58,6 +58,10 @@ export function requestPreVote(
   to: NodeId,
   lastLog: Position = raft.log.last,
 ): void {
+  // Several events can prompt the same request before the messages are sent.
+  const isSame = (message: Message): boolean =>
+    message.type === 'pre-vote' && message.to === to && message.term === raft.term && message.lastLog.index === lastLog.index
+  if (raft.effects.messages.some(isSame)) return
   send(raft, {
     type: 'pre-vote',
     from: raft.id,
