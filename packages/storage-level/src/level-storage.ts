@@ -165,9 +165,11 @@ export class LevelStorage implements Storage {
   async #loadFrom(database: Keyspace): Promise<Opened> {
     const writes = await WriteSequence.open(database)
     const collector = new GarbageCollector(database)
-    const outline = await loadOutline(database, writes)
-    const hardState = await writes.readRecord(HARD_STATE_KEY, readHardState)
-    const owner = (await writes.readRecord(OWNER_KEY, readOwner)) ?? null
+    const [outline, hardState, owner = null] = await Promise.all([
+      loadOutline(database, writes),
+      writes.readRecord(HARD_STATE_KEY, readHardState),
+      writes.readRecord(OWNER_KEY, readOwner),
+    ])
     const snapshots = await openSnapshots({ database, writes, collector })
     // A scan is costly even if it finds nothing, and a host opens thousands of groups.
     if (outline.compacted.index > 0) collector.add(entryKeys(0, outline.compacted.index + 1))
@@ -194,8 +196,10 @@ async function release({ snapshots, collector, database }: Opened): Promise<void
 /** Loads the log metadata and membership entries, without reading other entries. */
 async function loadOutline(database: Keyspace, writes: WriteSequence): Promise<LogOutline> {
   const { compacted, lastIndex } = writes.bounds
-  const termRuns = (await writes.readRecord(TERM_RUNS_KEY, readTermRuns)) ?? []
-  const indexes = (await writes.readRecord(MEMBERSHIPS_KEY, readIndexes)) ?? []
+  const [termRuns = [], indexes = []] = await Promise.all([
+    writes.readRecord(TERM_RUNS_KEY, readTermRuns),
+    writes.readRecord(MEMBERSHIPS_KEY, readIndexes),
+  ])
   const outline = new LogOutline({ compacted, lastIndex, termRuns, memberships: [] })
   const memberships: Entry[] = []
   for (const index of indexes)
