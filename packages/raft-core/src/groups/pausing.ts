@@ -27,6 +27,13 @@ import { Kind } from './records.ts'
 /** Every voter campaigns within this many election timeouts. */
 const CAMPAIGN_TIMEOUTS = 3
 
+interface Offer {
+  readonly route: Route
+  readonly body: Uint8Array
+  /** If the link's counter has changed since, the `wake` that withdraws the offer may be lost. */
+  readonly losses: number
+}
+
 interface Dependencies {
   readonly name: string
   readonly member: GroupMember
@@ -57,6 +64,8 @@ export class Pausing implements ActivityListener {
   readonly #urged = new Set<Route>()
   /** True if the node must wake even if its agreements hold. */
   #isDue = false
+  /** The leader's request to pause, until the node can respond. */
+  #offer: Offer | null = null
   #mayLeave = false
   #hasCampaigned = false
   #stopTimer: (() => void) | null = null
@@ -89,7 +98,8 @@ export class Pausing implements ActivityListener {
     if (hasChanged) this.#wake()
     if (hasTicked) this.#urged.clear()
     if (this.#isRequested) this.#urgeMissingMembers()
-    if (hasTicked) this.#tick()
+    if (hasTicked || this.#hasWonElection()) this.#tick()
+    if (this.#offer !== null) this.#answerLeader(this.#offer)
   }
 
   noteStop(): void {
@@ -128,7 +138,13 @@ export class Pausing implements ActivityListener {
   /** The host may have left the first election to a member that cannot win it (host/run.ts). */
   #replaceCandidate({ lastLog }: PreVote): void {
     const { member, isHosted } = this.#parts
-    if (!isHosted || this.#hasCampaigned || lastLog.index === 0 || lastLog.index >= member.raft.lastIndex) return
+    if (
+      !isHosted ||
+      this.#hasCampaigned ||
+      lastLog.index === 0 ||
+      lastLog.index >= member.raft.lastIndex
+    )
+      return
     this.#hasCampaigned = true
     member.seekLeader()
   }
@@ -139,9 +155,11 @@ export class Pausing implements ActivityListener {
   }
 
   handleRecord(route: Route, kind: number, body: Uint8Array): void {
+    if (kind === Kind.wake) this.#offer = null
     if (kind === Kind.wanted) this.#resume()
     else if (kind === Kind.wake && this.#agreements.delete(route)) this.#wakeFor(route)
-    else if (kind === Kind.pause) this.#answerLeader(route, body)
+    else if (kind === Kind.pause)
+      this.#answerLeader({ route, body: body.slice(), losses: route.link.monitor.losses })
     else if (kind === Kind.paused) this.#countFollower(route, body)
     else if (kind === Kind.inquire && this.isPaused) {
       this.wakeSoon()
@@ -221,6 +239,12 @@ export class Pausing implements ActivityListener {
     }
   }
 
+  /** After an election without a request, the group pauses as soon as the new term has begun. */
+  #hasWonElection(): boolean {
+    const { id, leader, term } = this.#parts.member.raft
+    return !this.#isRequested && leader === id && term !== this.#quietAt.term
+  }
+
   #tick(): void {
     const { member, isHosted } = this.#parts
     if (!member.isQuiet()) return
@@ -257,9 +281,14 @@ export class Pausing implements ActivityListener {
     if (this.#agreements.areSufficient()) this.#pause()
   }
 
-  #answerLeader(route: Route, body: Uint8Array): void {
+  #answerLeader(offer: Offer): void {
     const { member, send } = this.#parts
-    if (route.id !== member.raft.leader) return
+    const { route, body, losses } = offer
+    this.#offer = null
+    if (route.id !== member.raft.leader || route.link.monitor.losses !== losses) return
+    // The node may still have to apply the entries that were committed just before.
+    if (!this.isPaused && !member.isQuiet()) this.#offer = offer
+    if (this.#quietTicks === 0) this.#tick()
     // The leader is awake, so its `wake` was lost.
     if (!this.#matches(body, member.isBlocked())) return this.isPaused ? this.#wake() : undefined
     this.#agreements.add(route, { isConfirmed: true })

@@ -65,7 +65,13 @@ export class Run<Group extends HostedGroup> {
       : contacts && { contacts }
     // The preferred member starts at about the same time. If it wins, no transfer is needed.
     const patience = isBackground && this.#hasPreferredPeer() && { initialElectionTickAdvance: 0 }
-    this.started = this.#startNode({ ...first, ...patience, transport, storage, signal: this.signal })
+    this.started = this.#startNode({
+      ...first,
+      ...patience,
+      transport,
+      storage,
+      signal: this.signal,
+    })
     const release = (): Promise<void> =>
       transport.close().then(() => storage[Symbol.asyncDispose]())
     this.ended = this.#watch(events, release).finally(() => this.#stopping.abort())
@@ -142,7 +148,10 @@ export class Run<Group extends HostedGroup> {
     const isPreferred = (process: NodeId): boolean =>
       leaderPriorityOf(name, process) > leaderPriorityOf(name, id) &&
       shared.links.get(process)?.monitor.isLost() === false
-    return record.founders === undefined && (record.identity?.voters ?? []).map(processOf).some(isPreferred)
+    return (
+      record.founders === undefined &&
+      (record.identity?.voters ?? []).map(processOf).some(isPreferred)
+    )
   }
 
   async #startNode(

@@ -56,7 +56,9 @@ export function statusOf<Group extends HostedGroup>(
     if (isUnloaded) counts.unloaded += 1
     if (member !== null && member.raft.leader === member.raft.id) counts.leading += 1
     const isRoutine = isUnloaded || replica.transitionAtMs > settledBeforeMs
-    const hasLostMember = member?.raft.membership.peers.some(({ id }) => isLost(id)) ?? record.identity?.voters.some(isLost)
+    const hasLostMember =
+      member?.raft.membership.peers.some(({ id }) => isLost(id)) ??
+      record.identity?.voters.some(isLost)
     if (hasLostMember || (!isRoutine && member?.lacksFollower())) counts.degraded += 1
     if (isRoutine) continue
     if (member === null) counts.starting += Number(failure === null && !isStopped)

@@ -1,5 +1,6 @@
 import type { NodeId } from '../types.ts'
 import { hasOtherAddress } from './address-change.ts'
+import { CLUSTER_ID_INDEX } from './cluster-id.ts'
 import { isUnsaved } from './effects.ts'
 import { ticksUntilTransfer, tickTransferHistory } from './priority.ts'
 import { isFollowing } from './progress.ts'
@@ -17,7 +18,7 @@ export function isIdle(raft: RaftState): boolean {
   if (raft.appliedIndex < log.lastIndex || raft.leader === null || options.reads === 'lease')
     return false
   if (raft.effects.writing !== null || isUnsaved(raft) || log.last.term < raft.term) return false
-  if (ticksUntilWork(raft) <= 0) return false
+  if (ticksUntilWork(raft) <= 0 || raft.effects.savedCommitIndex < CLUSTER_ID_INDEX) return false
   if (address !== null && hasOtherAddress(raft, raft.id, address)) return false
   if (membership(raft).outgoing.length > 0 || raft.removedSenders.size > 0) return false
   return raft.role !== 'leader' || isIdleLeader(raft)

@@ -60,7 +60,10 @@ export function requestPreVote(
 ): void {
   // Several events can prompt the same request before the messages are sent.
   const isSame = (message: Message): boolean =>
-    message.type === 'pre-vote' && message.to === to && message.term === raft.term && message.lastLog.index === lastLog.index
+    message.type === 'pre-vote' &&
+    message.to === to &&
+    message.term === raft.term &&
+    message.lastLog.index === lastLog.index
   if (raft.effects.messages.some(isSame)) return
   send(raft, {
     type: 'pre-vote',
