@@ -35,7 +35,7 @@ export async function openDirectory(
   for (const part of listPartDirectories(dataDir))
     if (await isDirectoryInUse(part))
       throw new Error(
-        'its member is running: stop it, or use `etcdctl snapshot save` or `coracle snapshot save`',
+        'its member is running: stop it or, if it serves clients, use `etcdctl snapshot save` or `coracle snapshot save`',
       )
   await using log = await openStoppedLog(dataDir, scratch)
   await using files = await linkedState(dataDir, scratch)
