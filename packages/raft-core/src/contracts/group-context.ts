@@ -56,6 +56,8 @@ export interface GroupMember {
   isBlocked(): boolean
   /** On a leader, whether a follower has all entries, or reports that it is blocked. */
   mayPause(follower: NodeId): boolean
+  /** The node's own health and priority as one number, or those that a follower has last reported. */
+  fitnessOf(id: NodeId): number
   /** On a leader, whether any follower is unresponsive, blocked or catching up. */
   lacksFollower(): boolean
   /** The time after which a paused node has work to do even if nothing happens, or Infinity. */

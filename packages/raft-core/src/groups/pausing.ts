@@ -26,6 +26,8 @@ import { Kind } from './records.ts'
 
 /** Every voter campaigns within this many election timeouts. */
 const CAMPAIGN_TIMEOUTS = 3
+/** The term and the index at the start of `pause` and `paused`. */
+const POSITION_BYTES = 16
 
 interface Offer {
   readonly route: Route
@@ -292,13 +294,19 @@ export class Pausing implements ActivityListener {
     // The leader is awake, so its `wake` was lost.
     if (!this.#matches(body, member.isBlocked())) return this.isPaused ? this.#wake() : undefined
     this.#agreements.add(route, { isConfirmed: true })
-    send(route, Kind.paused, body)
+    const reply = new Writer()
+    reply.raw(body)
+    reply.u64(member.fitnessOf(member.raft.id))
+    send(route, Kind.paused, reply.finish())
     this.#pause()
   }
 
   #countFollower(route: Route, body: Uint8Array): void {
     const { id, leader } = this.#parts.member.raft
     if (leader !== id || !this.#matches(body, false)) return
+    // No later reply would correct an outdated health or priority. Release 0.8 does not send them here.
+    const rest = new Reader(body.subarray(POSITION_BYTES))
+    if (rest.remaining > 0 && rest.u64() !== this.#parts.member.fitnessOf(route.id)) return
     this.#agreements.setConfirmed(route, true)
     if (this.#agreements.areSufficient()) this.#pause()
   }

@@ -20,7 +20,7 @@ export const Kind = {
   echo: 5,
   /** The last record of each envelope, except from release 0.7. See {@link Trailer}. */
   trailer: 6,
-  /** The bodies of `pause` and `paused` are a term and an index. See pausing.ts. */
+  /** The bodies of `pause` and `paused` start with a term and an index. See pausing.ts. */
   pause: 7,
   paused: 8,
   wake: 9,

@@ -78,7 +78,8 @@ export class Maintenance<Group extends HostedGroup> {
   async #advance(replica: Replica<Group>): Promise<void> {
     const [context, replicas, { name }] = [this.#context, this.#replicas, replica]
     const operation: Operation<Group> = { context, replicas, name, signal: context.signal }
-    const isPassive = replica.failure !== null && replica.record.isRolledBack !== true
+    // Members without a quorum would otherwise keep loading each other.
+    const isPassive = replica.record.isRolledBack !== true
     const poll = await replicas.announce(name, { isBrief: true, isPassive })
     await repairCreation(operation, poll)
     await planRebuild(operation, poll)

@@ -9,7 +9,13 @@ import type { Message } from '../messages.ts'
 import type { NodeOptions } from '../options.ts'
 import { CLUSTER_ID_INDEX } from '../protocol/cluster-id.ts'
 import { entryBytes } from '../protocol/entry-window.ts'
-import { isBlocked, lacksFollower, needsNoTicks, ticksUntilWork } from '../protocol/idle.ts'
+import {
+  fitnessOf,
+  isBlocked,
+  lacksFollower,
+  needsNoTicks,
+  ticksUntilWork,
+} from '../protocol/idle.ts'
 import { type Effects, type FetchWork, type Raft, stateOf } from '../protocol/raft.ts'
 import type { Trace } from '../trace.ts'
 import type { Entry, LogIndex, NodeId, Peer, SnapshotMeta, Term } from '../types.ts'
@@ -156,6 +162,7 @@ export class RunLoop<Result> {
         isQuiet: () => this.#isQuiet(),
         isBlocked: () => isBlocked(stateOf(raft)),
         mayPause: (follower) => needsNoTicks(stateOf(raft), follower),
+        fitnessOf: (id) => fitnessOf(stateOf(raft), id),
         lacksFollower: () => lacksFollower(stateOf(raft)),
         ticksUntilWork: () => ticksUntilWork(stateOf(raft)),
         setResponsive(isResponsive) {

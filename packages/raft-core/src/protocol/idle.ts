@@ -1,3 +1,4 @@
+import { DEFAULT_PRIORITY } from '../options.ts'
 import type { NodeId } from '../types.ts'
 import { hasOtherAddress } from './address-change.ts'
 import { CLUSTER_ID_INDEX } from './cluster-id.ts'
@@ -5,7 +6,7 @@ import { isUnsaved } from './effects.ts'
 import { ticksUntilTransfer, tickTransferHistory } from './priority.ts'
 import { isFollowing } from './progress.ts'
 import { isUnconfirmed, ticksUntilHealthy } from './stalled-leader.ts'
-import { isDiskStalled, membership, progressOf, type RaftState } from './state.ts'
+import { isDiskStalled, membership, progressOf, type RaftState, reportedPriority } from './state.ts'
 
 /**
  * Lets a node run without ticks for a while. Raft's safety does not depend on timing (§5.6), apart
@@ -44,6 +45,17 @@ export function needsNoTicks(raft: RaftState, id: NodeId): boolean {
   const peer = progressOf(raft, id)
   if (peer === null || !peer.isHealthy) return true
   return peer.state === 'replicate' && peer.matchIndex === raft.log.lastIndex
+}
+
+/**
+ * Summarizes what a node reports in its replies, or what the leader has last received from a follower: 0
+ * if it is unhealthy, and otherwise its priority plus one.
+ */
+export function fitnessOf(raft: RaftState, id: NodeId): number {
+  const peer = progressOf(raft, id)
+  if (peer !== null) return peer.isHealthy ? peer.priority + 1 : 0
+  const { priority = DEFAULT_PRIORITY, standby } = reportedPriority(raft)
+  return priority > 0 || standby === true ? priority + 1 : 0
 }
 
 export function lacksFollower({ peers, options }: RaftState): boolean {

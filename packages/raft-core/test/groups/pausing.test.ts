@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest'
-import { decodeRecords, Kind } from '../../src/groups/records.ts'
+import { decodeRecords, encodeRecord, Kind } from '../../src/groups/records.ts'
 import { type Message, type Transport, wrapTransport } from '../../src/index.ts'
 import { COMMAND, createCluster, IDS } from './group-cluster.ts'
 import { pass, until, virtualTime } from './network.ts'
@@ -112,6 +112,26 @@ test('a group does not pause while a reachable follower is behind', async () => 
 test('a changed leaderPriority takes effect in a paused group', async () => {
   const { c, isPaused } = await startPaused()
   await c.node('room').reconfigure({ leaderPriority: 9 })
+  await until(() => c.node('room').status().role === 'leader' && isPaused())
+})
+
+test('a changed leaderPriority takes effect although the replies that report it are lost', async () => {
+  let isLossy = false
+  const withoutMessages = (message: Message): Message => {
+    if (!isLossy || message.from !== 'c' || !('groups' in message)) return message
+    const kept = decodeRecords(message.groups).filter(({ kind }) => kind !== Kind.message)
+    const bytes = kept.flatMap(({ kind, group, body }) => [
+      ...encodeRecord(kind as Kind, group, body),
+    ])
+    return { ...message, groups: Uint8Array.from(bytes) }
+  }
+  const { c, isPaused } = await startPaused((inner) =>
+    wrapTransport(inner, { send: (message) => inner.send(withoutMessages(message)) }),
+  )
+  isLossy = true
+  await c.node('room').reconfigure({ leaderPriority: 9 })
+  await pass(600)
+  isLossy = false
   await until(() => c.node('room').status().role === 'leader' && isPaused())
 })
 

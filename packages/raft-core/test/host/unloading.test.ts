@@ -161,6 +161,18 @@ test('a replica with uncommitted entries is unloaded without a quorum, and commi
   await until(() => ABC.every(isCommitted))
 })
 
+test('the polls of a member without a quorum do not keep loading the others', async () => {
+  const { hosts, starts } = await startUnloaded('abcde')
+  await hosts.at('a').move('room', { members: ['a', 'b', 'c', 'd', 'e'] })
+  await pass(20_000)
+  await hosts.stop('cde')
+  using _ = await hosts.at('a').hold('room')
+  await pass(15_000)
+  starts.length = 0
+  await pass(20_000)
+  expect(starts).toEqual([])
+})
+
 test('a replica that is in use stays loaded, also after a restart', async () => {
   let isInUse = false
   const start: Options['start'] = async (options, name) => ({
