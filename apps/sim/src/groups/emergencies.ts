@@ -170,7 +170,9 @@ async function converge(run: Run, { mayRecover }: { readonly mayRecover: boolean
 
 /** An unloaded group shows that it has lost its majority only once it is requested. */
 async function isLeaderless(host: Host, name: string): Promise<boolean> {
-  if (host.mayUnload) await host.call('get', (running) => running.get(name))
+  using held = host.mayUnload ? await host.call('hold', (running) => running.hold(name)) : null
+  // The status ignores the first seconds of a load.
+  if (held) await host.world.clock.sleep(2_500)
   return host.running?.status().leaderless.includes(name) === true
 }
 
