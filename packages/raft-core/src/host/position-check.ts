@@ -4,15 +4,14 @@
  * after a start, whenever a process returns, and at long intervals. A replica that differs is loaded, and
  * the ordinary rules then update or delete it. No process has to remember which others need an update.
  */
-import { processOf } from '../groups/replica-id.ts'
 import type { NodeId } from '../types.ts'
 import { nextTurn } from '../waiting.ts'
 import type { HostContext } from './context.ts'
 import type { HostedGroup } from './contract.ts'
-import { positionIn, positionOf, type ReplicaPosition } from './position.ts'
+import { positionIn, type ReplicaPosition } from './position.ts'
 import type { Replicas } from './replicas.ts'
 import type { Requests } from './requests.ts'
-import { membersOf } from './view.ts'
+import type { UnloadedRecord } from './unloaded-records.ts'
 
 /** The regular check covers an outage that was too short to be noticed. */
 const MIN_INTERVAL_MS = 60_000
@@ -27,13 +26,7 @@ const HEADER_BYTES = 400
 /** The calls concern many groups, but their record needs a name. */
 const ANY_GROUP = '*'
 
-type Batch = readonly {
-  readonly name: string
-  /** Undefined if the replica must be loaded as soon as another member responds. */
-  readonly position: string | undefined
-  /** The processes of the other members. */
-  readonly others: readonly NodeId[]
-}[]
+type Batch = readonly (readonly [name: string, record: UnloadedRecord])[]
 
 /** Resolves with null if the process does not respond. */
 type Query = (names: readonly string[]) => Promise<readonly ReplicaPosition[] | null>
@@ -110,17 +103,18 @@ export class PositionCheck<Group extends HostedGroup> {
   /** Returns false if the process does not respond. */
   async #compare(process: NodeId, batch: Batch, query: Query): Promise<boolean> {
     if (this.#isLost(process)) return false
-    const own = batch.filter(({ others }) => {
+    const own = batch.filter(([, { members }]) => {
+      if (members.processes.includes(process)) return true
       // If all other members are lost, the group may have moved to any process.
-      const isAlone = others.length > 0 && others.every((other) => this.#isLost(other))
-      return isAlone || others.includes(process)
+      const others = members.processes.filter((other) => other !== this.#context.id)
+      return others.length > 0 && others.every((other) => this.#isLost(other))
     })
-    const theirs = own.length === 0 ? [] : await query(own.map(({ name }) => name))
+    const theirs = own.length === 0 ? [] : await query(own.map(([name]) => name))
     if (theirs === null) return false
-    for (const [at, { name, position, others }] of own.entries()) {
-      const isUninvolved = theirs[at] === null && !others.includes(process)
-      if (theirs[at] !== true && theirs[at] !== position && !isUninvolved)
-        this.#replicas.updateSoon(name)
+    for (const [at, [name, { members, position, needsLeader }]] of own.entries()) {
+      const isUninvolved = theirs[at] === null && !members.processes.includes(process)
+      if (theirs[at] === true || isUninvolved) continue
+      if (theirs[at] !== position || needsLeader) this.#replicas.updateSoon(name)
     }
     return true
   }
@@ -149,18 +143,15 @@ export class PositionCheck<Group extends HostedGroup> {
     let batch: Batch[number][] = []
     let bytes = 0
     for (const name of [...this.#replicas.unloaded.names()]) {
-      const { identity: view, needsLeader } = this.#replicas.unloadedRecord(name) ?? {}
-      if (view === undefined) continue
+      const record = this.#replicas.unloaded.peek(name)
+      if (record === undefined) continue
       // JSON needs up to six bytes per character.
       const size = Math.max(POSITION_BYTES, 6 * name.length + 3)
       if (bytes + size > maxBytes) {
         yield batch
         ;[batch, bytes] = [[], 0]
       }
-      const others = membersOf(view)
-        .map(processOf)
-        .filter((process) => process !== this.#context.id)
-      batch.push({ name, position: needsLeader ? undefined : positionOf(view), others })
+      batch.push([name, record])
       bytes += size
     }
     yield batch

@@ -8,7 +8,8 @@ import type { View } from './view.ts'
 export type ReplicaPosition = string | boolean | null
 
 export function positionOf({ cluster, term, index }: View): string {
-  return `${cluster} ${term} ${index}`
+  // Unlike a concatenation, the result of `join` does not keep its parts in memory.
+  return [cluster, term, index].join(' ')
 }
 
 export function positionIn(report: Report, isUnloaded: boolean): ReplicaPosition {

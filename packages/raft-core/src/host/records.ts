@@ -47,10 +47,14 @@ export const MAX_TOMBSTONES = 8
 
 /** A group that was created or deleted without a host has no record, and generation 0. */
 export function recordOf({ record, hasStorage }: CatalogEntry): GroupRecord {
-  // Release 0.8 marks a pending deletion in the record, and not in its tombstone.
-  const { isDeleting, ...stored } = JSON.parse(record ?? '{}') as Partial<GroupRecord> & {
+  const parsed = JSON.parse(record ?? '{}') as Partial<GroupRecord> & {
     readonly isDeleting?: boolean
   }
+  // The record of an unloaded replica is complete, and a host may have 100,000 of them.
+  if (parsed.unloadedIn !== undefined && hasStorage && !parsed.isDeleting)
+    return parsed as GroupRecord
+  // Release 0.8 marks a pending deletion in the record, and not in its tombstone.
+  const { isDeleting, ...stored } = parsed
   const defaults = { generation: 0, state: 'live', deleted: [] } as const
   const known: GroupRecord = { ...defaults, predatesHost: record === null, ...stored }
   const latest = isDeleting === true ? known.deleted.at(-1) : undefined

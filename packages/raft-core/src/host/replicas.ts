@@ -86,7 +86,7 @@ export class Replicas<Group extends HostedGroup> {
 
   /** Whether this process stores a replica of the group. */
   has(name: string): boolean {
-    return this.unloaded.has(name) || this.#replicas.get(name)?.isLive === true
+    return this.unloaded.peek(name) !== undefined || this.#replicas.get(name)?.isLive === true
   }
 
   /** Omits the replicas in `unloaded`. */
@@ -133,12 +133,14 @@ export class Replicas<Group extends HostedGroup> {
     )
   }
 
-  unloadedRecord(name: string): GroupRecord | undefined {
+  #unloadedRecord(name: string): GroupRecord | undefined {
     const record = this.#recordOf(name)
     return isUnloaded(record, this.#context.unloadEpoch) ? record : undefined
   }
 
   positionOf(name: string): ReplicaPosition {
+    const position = this.unloaded.peek(name)?.position
+    if (position !== undefined) return position
     const report = this.reportOn(name)
     return positionIn(report, isUnloaded(report, this.#context.unloadEpoch))
   }
@@ -150,7 +152,7 @@ export class Replicas<Group extends HostedGroup> {
       this.get(name)?.resume()
       spawn(name, this.poll(name, { isBrief: true }))
     }
-    if (this.unloadedRecord(name) === undefined) return
+    if (this.#unloadedRecord(name) === undefined) return
     this.outdated.add(name)
     shared.pacer.add(name, update, false)
   }
@@ -293,7 +295,7 @@ export class Replicas<Group extends HostedGroup> {
 
   /** Only a running replica can prove that the sender was removed. */
   #mayStayUnloaded(name: string, report: Report): boolean {
-    const [own, theirs] = [this.unloadedRecord(name)?.identity, liveView(report)]
+    const [own, theirs] = [this.#unloadedRecord(name)?.identity, liveView(report)]
     if (report.isPassive !== true || own === undefined) return false
     return theirs === undefined || String(membersOf(own)) === String(membersOf(theirs))
   }
