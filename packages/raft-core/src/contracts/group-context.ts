@@ -52,7 +52,7 @@ export interface GroupMember {
   readonly options: { readonly electionTicks: number; readonly tickMs: number }
   /** Whether no request is waiting, and the node is idle, is blocked, or has no leader. */
   isQuiet(): boolean
-  /** Whether the node is a follower that waits for its disk or its state machine. */
+  /** Whether the node is not the leader, and waits for its disk or its state machine. */
   isBlocked(): boolean
   /** On a leader, whether a follower has all entries, or reports that it is blocked. */
   mayPause(follower: NodeId): boolean

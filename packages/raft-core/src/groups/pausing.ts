@@ -287,6 +287,8 @@ export class Pausing implements ActivityListener {
     const { member, send } = this.#parts
     const { route, body, losses } = offer
     this.#offer = null
+    // A candidate whose disk hangs cannot even report its later term to the leader.
+    if (member.raft.leader === null && member.isBlocked()) send(route, Kind.deferred)
     if (route.id !== member.raft.leader || route.link.monitor.losses !== losses) return
     // The node may still have to apply the entries that were committed just before.
     if (!this.isPaused && !member.isQuiet()) this.#offer = offer

@@ -260,6 +260,8 @@ export async function startGroupHost<Group extends HostedGroup>(
       operation.signal.throwIfAborted()
       return await unlessAborted(work(operation), waiting.signal)
     } catch (error) {
+      // The next save stops the host if the whole directory has failed.
+      rollbacks.isChanged ||= error instanceof StorageError
       throw error === waiting.signal?.reason ? error : withGroup(name, error)
     }
   }

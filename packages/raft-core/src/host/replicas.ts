@@ -25,6 +25,7 @@ import {
   findNews,
   hasEnded,
   isBlank,
+  isElecting,
   liveView,
   type Report,
   reportedPeers,
@@ -288,6 +289,8 @@ export class Replicas<Group extends HostedGroup> {
       replica.wakeIfNeeded(report)
       // The sender cannot join, so this replica's creation may need a repair.
       replica.hasNews ||= isBlank(replica.state) && hasEnded(report, replica.record.generation)
+      // An old copy waits for a leader, which the sender may elect and unload again before the next poll.
+      replica.hasNews ||= replica.record.isRolledBack === true && isElecting(report)
       return await this.#joinIfInvited(replica, report)
     })
     if (isCreated) await this.#awaitStart(name)

@@ -44,6 +44,11 @@ export function isBlank(state: ReplicaState | null): boolean {
   return state !== null && state.last.index <= 1
 }
 
+/** Whether the reported replica is starting, or is running without a leader. */
+export function isElecting({ state, isRolledBack, log, replica }: Report): boolean {
+  return state === 'live' && isRolledBack !== true && log === undefined && !replica?.leader
+}
+
 /** Returns the group of the reported replica, whether or not it is running. */
 export function liveView(report: Report | null | undefined): View | undefined {
   if (report?.state !== 'live') return undefined

@@ -98,12 +98,14 @@ export class Run<Group extends HostedGroup> {
   /** Whether the node is paused, and has no user and no work that it could do. */
   mayUnload(): boolean {
     const { member, group, transport } = this
-    const { name } = this.#owner
+    const { name, id } = this.#owner
     if (member === null || !this.isPaused || !member.isQuiet()) return false
     const { appliedIndex, commitIndex, lastIndex, leader } = member.raft
     const applicableIndex = leader === null ? commitIndex : lastIndex
     if (appliedIndex < Math.max(applicableIndex, CLUSTER_ID_INDEX)) return false
     if (this.#context.shared.pacer.has(name)) return false
+    // A follower must first report that it has recovered from a slow write.
+    if (leader !== null && leader !== id && member.ticksUntilWork() < Infinity) return false
     try {
       const users = transport.raftGroup.unloading?.users ?? []
       return !users.some((isInUse) => isInUse()) && !group?.isInUse?.()

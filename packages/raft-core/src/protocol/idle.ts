@@ -34,9 +34,9 @@ export function ticksUntilWork(raft: RaftState): number {
   return Math.min(ticksUntilTransfer(raft), ticksUntilHealthy(raft))
 }
 
-/** Whether the node is a follower that cannot continue until a write or its state machine does. */
+/** Whether the node is not the leader, and cannot continue until a write or its state machine does. */
 export function isBlocked(raft: RaftState): boolean {
-  if (raft.role !== 'follower') return false
+  if (raft.role === 'leader') return false
   return isDiskStalled(raft) || raft.unappliedTicks >= raft.options.electionTicks
 }
 

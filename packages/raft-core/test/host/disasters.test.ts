@@ -1,6 +1,7 @@
 import { describe, expect, test, vi } from 'vitest'
 import { collect } from '../../src/conformance/check.ts'
 import { stream } from '../../src/conformance/applying.ts'
+import { StorageError } from '../../src/contracts/storage-error.ts'
 import { pass, until } from '../groups/network.ts'
 import { text } from '../support/messages.ts'
 import { ListMachine } from '../support/world.ts'
@@ -289,4 +290,16 @@ describe('recover', () => {
     }
     expect(await hosts.voters('a', 'room')).toBe('a,b,c')
   })
+})
+
+test('the host stops if a call finds that the directory cannot be written', async () => {
+  const hosts = new Hosts(['a'])
+  const disk = hosts.directory('a').open()
+  const host = await hosts.start('a', { disk })
+  await pass(2_000)
+  const failure = new StorageError('IO_FAILED', 'cannot be written', { location: 'a' })
+  const fail = () => Promise.reject(failure)
+  Object.assign(disk.catalog!, { createGroup: fail, saveProcess: fail })
+  await expect(host.create('room', ['a'])).rejects.toMatchObject({ code: 'OUTCOME_UNKNOWN' })
+  expect(await Promise.race([host.stopped, pass(5_000)])).toBe(failure)
 })

@@ -173,6 +173,17 @@ test('the polls of a member without a quorum do not keep loading the others', as
   expect(starts).toEqual([])
 })
 
+test('an old copy rejoins a group that is unloaded between its polls', async () => {
+  const { hosts, launch } = await startUnloaded()
+  await hosts.stop('c')
+  hosts.network.partition('c')
+  await launch('c', { ...UNLOAD, allowRollback: true })
+  await pass(20_000)
+  hosts.network.heal()
+  await until(() => hosts.at('c').status().rollback?.groups.length === 0)
+  expect(await hosts.read('c', 'room')).toEqual(['first'])
+})
+
 test('a replica that is in use stays loaded, also after a restart', async () => {
   let isInUse = false
   const start: Options['start'] = async (options, name) => ({
