@@ -37,9 +37,18 @@ export function awaitFailover(
   return awaitAll(deployment, checks)
 }
 
-/** Every running replica has paused. */
+/** Every running replica has paused, unless its group is transferring a snapshot. */
 export function awaitPause(deployment: Deployment): Promise<void> {
-  const checks = [...deployment.groups].map((group) => () => checkAwake(group, group.members))
+  const isTransferring = ({ name, members }: Group): boolean =>
+    members.some(({ replicas }) =>
+      replicas
+        .get(name)
+        ?.node.status()
+        .peers.some(({ state }) => state === 'snapshot'),
+    )
+  const checks = [...deployment.groups].map(
+    (group) => () => (isTransferring(group) ? null : checkAwake(group, group.members)),
+  )
   return awaitAll(deployment, checks)
 }
 
