@@ -163,7 +163,9 @@ export class Dispatcher implements TransportHandlers {
     const { from } = ends
     const receiver = this.#receiverOf(record)
     const handlers = receiver?.handlers
-    if (!receiver || !handlers) return this.#answerForStopped(record, process, link)
+    // The transport of a node that has left stays open while its last write is pending.
+    if (!receiver || !handlers || receiver.pausing?.hasLeft)
+      return this.#answerForStopped(record, process, link)
     const route = receiver.routeTo(from)
     if (route !== undefined) notePresence(route, kind)
     if (kind === Kind.message) {

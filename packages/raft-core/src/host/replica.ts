@@ -45,6 +45,7 @@ export class Replica<Group extends HostedGroup> {
   #cancelRetry: (() => void) | null = null
   #lastChange: Promise<unknown> = Promise.resolve()
   #pendingChanges = 0
+  #isResumeQueued = false
 
   constructor(context: HostContext<Group>, name: string, record: GroupRecord, hasStorage: boolean) {
     this.#context = context
@@ -283,8 +284,10 @@ export class Replica<Group extends HostedGroup> {
 
   /** Starts a stored replica, or completes an interrupted deletion, unless a retry is scheduled. */
   resume(): void {
-    if (this.isStarted || this.#cancelRetry !== null) return
+    if (this.isStarted || this.#isResumeQueued || this.#cancelRetry !== null) return
+    this.#isResumeQueued = true
     const resuming = this.change(async () => {
+      this.#isResumeQueued = false
       if (this.isLive && this.#cancelRetry === null)
         await this.settleRecovery().then(() => this.#load({ isBackground: true }))
       else if (!this.isLive && this.hasStorage) await this.discard(asRemoved(this.record))

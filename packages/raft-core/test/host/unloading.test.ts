@@ -184,6 +184,27 @@ test('an old copy rejoins a group that is unloaded between its polls', async () 
   expect(await hosts.read('c', 'room')).toEqual(['first'])
 })
 
+test('a group pauses although the unloading of a member hangs', async () => {
+  let gate = Promise.resolve()
+  let release = (): void => {}
+  const { hosts } = await startUnloaded('abc', (id) => ({
+    ...(id === 'c' && UNLOAD),
+    async start(options, name) {
+      const room = await startRoom({ ...options, leaderPriority: id === 'a' ? 2 : 1 }, name)
+      return { ...room, close: () => room.node.close().then(() => gate) }
+    },
+  }))
+  gate = new Promise((resolve) => (release = resolve))
+  await hosts.write('c', 'room', 'second')
+  await pass(5_000)
+  await hosts.write('a', 'room', 'third')
+  await pass(5_000)
+  const { paused } = hosts.at('a').status()
+  release()
+  expect(paused).toBe(1)
+  await until(() => entriesOn(hosts, 'c')?.length === entriesOn(hosts, 'a')?.length)
+})
+
 test('a replica that is in use stays loaded, also after a restart', async () => {
   let isInUse = false
   const start: Options['start'] = async (options, name) => ({
