@@ -199,7 +199,10 @@ function findStoredProblem(hosts: readonly Host[], host: Host, name: string): st
 function findProblem(hosts: readonly Host[], host: Host, name: string): string | null {
   const { id, running, stored, replicas } = host
   if (running === null) return `${id} is down`
-  if (running.status().rollback?.groups.includes(name)) return `${id} still rebuilds ${name}`
+  // Two groups of one name may need the same process, and then wait for an operator.
+  const clusters = new Set(hosts.flatMap((each) => each.stored.get(name)?.lineage?.cluster ?? []))
+  if (clusters.size < 2 && running.status().rollback?.groups.includes(name))
+    return `${id} still rebuilds ${name}`
   if (!stored.has(name) && !running.list().includes(name)) return null
   if (host.mayUnload) return findStoredProblem(hosts, host, name)
   const replica = replicas.get(name)
