@@ -294,8 +294,9 @@ export async function startGroupHost<Group extends HostedGroup>(
     async hold(name, waiting = {}) {
       const group = await run(name, waiting, get)
       if (group === undefined) return undefined
-      const release = unloading.hold(name)[Symbol.dispose]
-      return { group, release, [Symbol.dispose]: release }
+      const held = unloading.hold(name)
+      const dispose = (): void => held[Symbol.dispose]()
+      return { group, release: dispose, [Symbol.dispose]: dispose }
     },
     list: () => [
       ...[...replicas.values()].flatMap((replica) => (replica.isLive ? replica.name : [])),

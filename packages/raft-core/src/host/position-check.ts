@@ -74,13 +74,14 @@ export class PositionCheck<Group extends HostedGroup> {
     }
     if (due.size === 0) return
     this.#isRunning = true
-    const checking = this.#compareAll([...due.keys()]).then((completed) => {
+    const compare = async (): Promise<void> => {
+      const completed = await this.#compareAll([...due.keys()])
       for (const [id, returns] of due)
         if (completed.includes(id)) this.#checked.set(id, { atMs: nowMs, returns })
-    })
+    }
     spawn(
       ANY_GROUP,
-      checking.finally(() => (this.#isRunning = false)),
+      compare().finally(() => (this.#isRunning = false)),
     )
   }
 
@@ -142,7 +143,8 @@ export class PositionCheck<Group extends HostedGroup> {
     const maxBytes = Math.min(MAX_BATCH_BYTES, maxMessageBytes - HEADER_BYTES)
     let batch: Batch[number][] = []
     let bytes = 0
-    for (const name of [...this.#replicas.unloaded.names()]) {
+    // A replica that is unloaded again in the meantime must not prolong the scan.
+    for (const name of Array.from(this.#replicas.unloaded.names())) {
       const record = this.#replicas.unloaded.peek(name)
       if (record === undefined) continue
       // JSON needs up to six bytes per character.

@@ -28,9 +28,9 @@ export interface StartHints {
 }
 
 interface RunEvents {
-  onStart(): void
+  readonly onStart: () => void
   /** Called once the transport and the storage are closed. `cause` is null after a normal close. */
-  onEnd(cause: Error | null, isRemoved: boolean): void
+  readonly onEnd: (cause: Error | null, isRemoved: boolean) => void
 }
 
 /** One run of a replica, from the call of the application's `start` until its resources are released. */

@@ -109,7 +109,7 @@ export class Unloading<Group extends HostedGroup> {
   /** Called at regular intervals. */
   check(): void {
     const nowMs = this.#now()
-    for (const [name, { activeAtMs, requestedAtMs }] of [...this.#loaded])
+    for (const [name, { activeAtMs, requestedAtMs }] of Array.from(this.#loaded))
       if (this.#replicas.get(name)?.isPaused !== true) this.#touch(name, requestedAtMs)
       else if (nowMs - activeAtMs >= this.#afterMs) this.#unload(name)
     this.#makeSpace()

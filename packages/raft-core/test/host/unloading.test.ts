@@ -12,7 +12,7 @@ const UNLOAD = { unloadAfterMs: 1_000 }
 
 /** Starts hosts that count the starts of their replicas, with the group `room` unloaded on a, b and c. */
 async function startUnloaded(ids = 'abc', own: (id: string) => Options = () => UNLOAD) {
-  const hosts = new Hosts([...ids])
+  const hosts = new Hosts(ids.split(''))
   const starts: string[] = []
   const launch = async (some: string, options?: Options): Promise<void> => {
     for (const id of some)
@@ -24,7 +24,7 @@ async function startUnloaded(ids = 'abc', own: (id: string) => Options = () => U
   const restart = (some: string) => hosts.stop(some).then(() => launch(some))
   const loaded = (): string => {
     const isLoaded = (id: string) => hosts.at(id).status().unloaded < hosts.at(id).status().groups
-    return [...ids].filter(isLoaded).join('')
+    return ids.split('').filter(isLoaded).join('')
   }
   await launch(ids)
   await hosts.at('a').create('room', ABC)
