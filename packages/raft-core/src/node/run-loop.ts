@@ -183,9 +183,10 @@ export class RunLoop<Result> {
   }
 
   #isQuiet(): boolean {
-    if (this.#hasRequests() || !this.isOpen) return false
-    if (!this.#scheduler.isIdle || !this.#snapshots.isIdle) return false
-    return this.#raft.leader === null || this.#raft.isIdle || isBlocked(stateOf(this.#raft))
+    if (this.#hasRequests() || !this.isOpen || !this.#scheduler.isIdle) return false
+    // A snapshot in progress may be blocked by the same disk.
+    if (isBlocked(stateOf(this.#raft))) return true
+    return this.#snapshots.isIdle && (this.#raft.leader === null || this.#raft.isIdle)
   }
 
   #setPaused(isPaused: boolean): void {
