@@ -1,4 +1,5 @@
 import { describe, expect, test } from 'vitest'
+import { decodeRecords, Kind } from '../../src/groups/records.ts'
 import type { GroupHostOptions } from '../../src/host/index.ts'
 import type { Message } from '../../src/index.ts'
 import { pass, until, virtualTime } from '../groups/network.ts'
@@ -203,6 +204,18 @@ test('a group pauses although the unloading of a member hangs', async () => {
   release()
   expect(paused).toBe(1)
   await until(() => entriesOn(hosts, 'c')?.length === entriesOn(hosts, 'a')?.length)
+})
+
+test('a loaded replica campaigns again if the unloaded members have missed its messages', async () => {
+  const { hosts } = await startUnloaded()
+  const isRaftRecord = ({ kind }: { kind: number }) => kind === Kind.message || kind === Kind.hello
+  hosts.network.loses = (message) =>
+    'groups' in message && decodeRecords(message.groups).some(isRaftRecord)
+  using held = (await hosts.at('a').hold('room'))!
+  await until(() => hosts.at('a').status().paused === 1)
+  hosts.network.heal()
+  await until(() => held.group.node.status().leader !== null)
+  expect(hosts.at('a').status().leaderless).toEqual([])
 })
 
 test('a replica that is in use stays loaded, also after a restart', async () => {
