@@ -7,7 +7,7 @@ export default library({
   checks: 'src/checks.ts',
   log: 'src/log.ts',
   transport: 'src/transport/index.ts',
-  groups: 'src/host/index.ts',
+  groups: 'src/group-host/index.ts',
   conformance: 'src/conformance/index.ts',
   internal: 'src/internal.ts',
 })

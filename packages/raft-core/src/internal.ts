@@ -48,4 +48,4 @@ export {
   SnapshotManager,
   type SnapshotMedium,
 } from './storage/snapshot-manager.ts'
-export { checkGroupName } from './groups/records.ts'
+export { checkGroupName } from './shared-transport/records.ts'

@@ -1,0 +1,24 @@
+/**
+ * Runs many Raft groups in one process, and creates, moves, deletes and recovers them.
+ *
+ * @packageDocumentation
+ */
+export { startGroupHost } from './host.ts'
+export type {
+  GroupDescription,
+  GroupHostOptions,
+  GroupHost,
+  GroupHostStatus,
+  GroupOptions,
+  GroupSelection,
+  HeldGroup,
+  HostedGroup,
+  HostPeerStatus,
+  Move,
+  RecoverGroupOptions,
+  RestoreGroupOptions,
+  StartedGroupHost,
+} from './contract.ts'
+export type { GroupDisk } from '../contracts/group-catalog.ts'
+export { checkGroupName } from '../shared-transport/records.ts'
+export { processOf } from '../shared-transport/replica-id.ts'
