@@ -34,6 +34,8 @@ const USAGE = `Mutates the sources of libraries, and lists the mutants that thei
 
 /** Strings are mostly message texts. The compiler rejects most other mutants of these kinds. */
 const EXCLUDED = ['StringLiteral', 'OptionalChaining']
+/** The group host's tests take most of raft-core's time, and the layers below it have their own. */
+const USED_ONLY_BY_GROUPS = /^packages\/raft-core\/src\/(group-host|shared-transport)\//
 
 const options = readOptions(
   USAGE,
@@ -65,7 +67,13 @@ const runnable = sample.filter(({ status }) => status !== 'Ignored')
 const copy = runnable.length > 0 ? copyWorkspace() : ''
 for (const { folder } of workspacePackages()) {
   const mutants = runnable.filter(({ fileName }) => fileName.startsWith(`${folder}/`))
-  if (mutants.length > 0) await runStryker(folder, mutants)
+  const isOfGroups = ({ fileName }) => USED_ONLY_BY_GROUPS.test(fileName)
+  await runStryker(folder, mutants.filter(isOfGroups))
+  await runStryker(
+    folder,
+    mutants.filter((each) => !isOfGroups(each)),
+    'test/group-host',
+  )
 }
 console.log(`\n${formatResults(sample)}\nseed: ${options.seed}`)
 
@@ -124,7 +132,8 @@ function copyWorkspace() {
 }
 
 /** Runs the mutants of one package against its quick tests, and sets their `status`. */
-async function runStryker(folder, mutants) {
+async function runStryker(folder, mutants, omittedTests = '') {
+  if (mutants.length === 0) return
   console.log(`\n${folder}: ${mutants.length} mutants`)
   const nameOf = ({ fileName }) => fileName.slice(folder.length + 1)
   const keys = {}
@@ -161,7 +170,7 @@ async function runStryker(folder, mutants) {
   const stryker = new URL('bin/stryker.js', resolveTool('@stryker-mutator/core/package.json'))
   const isOk = await runNode([fileURLToPath(stryker), 'run', configFile], {
     cwd: join(copy, folder),
-    env: { ...process.env, TMPDIR: join(copy, 'tmp') },
+    env: { ...process.env, TMPDIR: join(copy, 'tmp'), CORACLE_OMIT_TESTS: omittedTests },
   })
   if (!isOk) fail(`Stryker failed in ${folder}; see its output above`)
   const { files } = JSON.parse(readFileSync(reportFile, 'utf8'))

@@ -1,7 +1,23 @@
 /** Runs the quick tests of the package in the working directory under Stryker. */
+import { relative } from 'node:path'
 import { testProjects } from '@coracle/tooling-vitest/projects'
+import { BaseSequencer } from 'vitest/node'
 
 const [project] = testProjects('quick')
+
+/** A mutant's run ends at its first failure. Mutants run in source order, so the same file often fails again. */
+class FailFastSequencer extends BaseSequencer {
+  async sort(files) {
+    const { cache, config } = this.ctx
+    const cost = ({ project: { name }, moduleId }) => {
+      const previous = cache.getFileTestResults(`${name}:${relative(config.root, moduleId)}`)
+      return previous?.failed ? -1 : (previous?.duration ?? 0)
+    }
+    // A change of project starts another process.
+    const isIsolated = (file) => Number(file.project.config.isolate)
+    return files.toSorted((a, b) => isIsolated(a) - isIsolated(b) || cost(a) - cost(b))
+  }
+}
 
 async function configureVitest(context) {
   // These add projects, which need the same changes.
@@ -11,12 +27,14 @@ async function configureVitest(context) {
     config.pool = 'forks'
     // The cache is shared with the checkout, and entries for a temporary copy are never used again.
     config.experimental.fsModuleCache = false
+    if (process.env.CORACLE_OMIT_TESTS) config.exclude.push(`${process.env.CORACLE_OMIT_TESTS}/**`)
   }
 }
 
 export default {
   test: {
     projects: [{ ...project, plugins: [{ name: 'stryker', configureVitest }] }],
+    sequence: { sequencer: FailFastSequencer },
     // The quick tests of libraries need no build.
     provide: { isBuilt: true },
   },
