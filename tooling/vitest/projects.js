@@ -43,7 +43,7 @@ export function testProjects(mode) {
     const isolated = project({ dir, name: `${name} (isolated)`, include: apart })
     return {
       ...project({ dir, name, isolate: false, include, exclude }),
-      plugins: apart.length === 0 ? [] : [alongWith(isolated)],
+      plugins: [exportsInCacheKey(), ...(apart.length === 0 ? [] : [alongWith(isolated)])],
     }
   })
 }
@@ -140,6 +140,19 @@ function alongWith(other) {
     async configureVitest({ vitest, injectTestProjects }) {
       if (vitest.config.project.length > 0) vitest.config.project.push(other.test.name)
       await injectTestProjects(other)
+    },
+  }
+}
+
+/** A cached module contains the resolved paths of its imports, which change with a package's exports. */
+function exportsInCacheKey() {
+  return {
+    name: 'exports-in-cache-key',
+    configureVitest(context) {
+      // The keys of all projects are combined.
+      if (context.project !== context.vitest.projects[0]) return
+      const key = JSON.stringify(workspacePackages().map(({ manifest }) => manifest.exports))
+      context.experimental_defineCacheKeyGenerator(() => key)
     },
   }
 }

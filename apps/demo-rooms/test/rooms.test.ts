@@ -4,6 +4,7 @@ import { join } from 'node:path'
 import { HOST, TRANSPORTS } from '@coracle/demo-kit'
 import { sharedLevelStorage } from '@coracle/storage-level'
 import { eventually, freePorts, REAL_TICKS } from '@coracle/tooling-test-support'
+import { captureWarnings } from '@coracle/tooling-test-support/warnings'
 import { expect, onTestFinished, test } from 'vitest'
 import { forwarder } from '../src/forward.ts'
 import { CATALOG, Rooms } from '../src/rooms.ts'
@@ -132,12 +133,14 @@ test('a missing catalog is not created until all processes report their status',
 })
 
 test('the catalog stops at an unknown command', async () => {
+  using warnings = captureWarnings(/this replica has failed/)
   const { hosts, post } = await startCluster(1)
   await post(0, '/rooms/a', 'one')
   const { node } = (await hosts.get(0)!.get(CATALOG))!
   const proposing = node.propose(Buffer.from('{"type":"rename-room"}'))
   await expect(proposing).rejects.toMatchObject({ code: 'STOPPED' })
   expect(await node.stopped).toMatchObject({ name: 'UnknownCommandError' })
+  await expect.poll(() => warnings.messages).toEqual([expect.stringContaining('rename-room')])
 })
 
 test('a room keeps its latest 100 messages across a restart', async () => {

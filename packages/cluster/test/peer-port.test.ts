@@ -1,6 +1,7 @@
 import { connect } from 'node:net'
 import { countAllocatedBytes, freeAddresses } from '@coracle/tooling-test-support'
 import * as fc from 'fast-check'
+import { captureWarnings } from '@coracle/tooling-test-support/warnings'
 import { expect, onTestFinished, test, vi } from 'vitest'
 import type { ClusterOptions } from '../src/index.ts'
 import { parseReply } from '../src/protocol/messages.ts'
@@ -97,6 +98,7 @@ test('a client without the secret gets no response and cannot join', async () =>
 })
 
 test('rejects a server with the wrong secret even if NODE_TLS_REJECT_UNAUTHORIZED=0', async () => {
+  using _ = captureWarnings(/NODE_TLS_REJECT_UNAUTHORIZED/)
   vi.stubEnv('NODE_TLS_REJECT_UNAUTHORIZED', '0')
   onTestFinished(() => void vi.unstubAllEnvs())
   // The server accepts the client's secret, but presents a certificate derived from a different

@@ -7,6 +7,7 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { certify } from '@coracle/tooling-test-support/certificates'
 import { PRODUCTS } from '@coracle/test-fixtures/targets'
+import { captureWarnings } from '@coracle/tooling-test-support/warnings'
 import { expect, onTestFinished, test, vi } from 'vitest'
 import { type ClientTls, Code, etcdClient } from '../src/index.ts'
 
@@ -65,6 +66,7 @@ test.for(PRODUCTS)(
 )
 
 test('ignores NODE_TLS_REJECT_UNAUTHORIZED=0 when a CA is configured', async () => {
+  using _ = captureWarnings(/NODE_TLS_REJECT_UNAUTHORIZED/)
   vi.stubEnv('NODE_TLS_REJECT_UNAUTHORIZED', '0')
   onTestFinished(() => void vi.unstubAllEnvs())
   const stranger = createSecureServer(certify('stranger', '127.0.0.1'))

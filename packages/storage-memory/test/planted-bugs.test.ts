@@ -5,6 +5,7 @@ import {
   systemEnvironment,
 } from '@coracle/raft-core'
 import { storageConformance } from '@coracle/raft-core/conformance'
+import { captureWarnings } from '@coracle/tooling-test-support/warnings'
 import { expect, test } from 'vitest'
 import { memoryDisk } from '../src/index.ts'
 
@@ -159,6 +160,7 @@ test.each<[bug: string, title: RegExp, error: RegExp, overrides: Overrides]>([
 })
 
 test('the storage suite accepts subclasses of Uint8Array and a storage without owners', async () => {
+  using _warnings = captureWarnings(/does not return owner/)
   class Buffer extends Uint8Array {}
   await runSuite(/data of 8 MiB|owners|crash|three Raft nodes/, (storage) => ({
     ...returningData((data) => new Buffer(data))(storage),

@@ -2,7 +2,8 @@ import { networkTransportConformance } from '@coracle/raft-core/conformance'
 import { certify } from '@coracle/tooling-test-support/certificates'
 import { startSlowProxy } from '@coracle/tooling-test-support'
 import { existsSync } from 'node:fs'
-import { test } from 'vitest'
+import { captureWarnings } from '@coracle/tooling-test-support/warnings'
+import { beforeAll, test } from 'vitest'
 import { grpcTransport } from '../src/index.ts'
 import { vacantAddress, vacantPath } from './nodes.ts'
 
@@ -13,6 +14,9 @@ const LONG =
 const WAITING = /connection (stalls|stops delivering)/
 
 export function testConformance({ isLong }: { readonly isLong: boolean }): void {
+  // Some tests of the suite pass unusable addresses.
+  beforeAll(() => captureWarnings(/cannot connect to node b/)[Symbol.dispose])
+
   networkTransportConformance({
     reportsDown: true,
     verifiesCallers: true,

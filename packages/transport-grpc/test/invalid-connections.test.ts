@@ -5,6 +5,7 @@ import { Metadata, Server, ServerCredentials, type ServerDuplexStream, status } 
 import * as fc from 'fast-check'
 import { createServer as createHttpServer } from 'node:http'
 import { connect } from 'node:net'
+import { captureWarnings } from '@coracle/tooling-test-support/warnings'
 import { describe, expect, onTestFinished, test, vi } from 'vitest'
 import { FRAME_HEADER_BYTES, encodeFrame } from '../src/frame.ts'
 import { welcomeMetadata } from '../src/handshake.ts'
@@ -75,10 +76,12 @@ describe('handshake reply validation', () => {
   test.each(['nonsense', 'http://b', 'https://127.0.0.1:1'])(
     'reports a peer with the unusable address %s as unreachable',
     async (address) => {
+      using warnings = captureWarnings(/cannot connect to node b/)
       const a = await startNode('a')
       a.transport.setPeers([{ id: 'b', address }])
       await until(() => a.events.length > 0)
       expect(a.events[0]).toMatchObject({ type: 'peer-unreachable', address })
+      expect(warnings.messages).toEqual([expect.stringContaining(address)])
     },
   )
 })

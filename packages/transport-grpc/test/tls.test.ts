@@ -4,6 +4,7 @@ import { connect } from 'node:net'
 import type { DetailedPeerCertificate, PeerCertificate } from 'node:tls'
 import { until } from '@coracle/tooling-test-support'
 import { status } from '@grpc/grpc-js'
+import { captureWarnings } from '@coracle/tooling-test-support/warnings'
 import { expect, onTestFinished, test, vi } from 'vitest'
 import { certify, resumesSession } from '@coracle/tooling-test-support/certificates'
 import { call, hello, refusals, startNode, vacantAddress } from './nodes.ts'
@@ -84,6 +85,7 @@ test.each([
 ])(
   'with %j and NODE_TLS_REJECT_UNAUTHORIZED=0, an untrusted certificate results in %s',
   async (option, type) => {
+    using _ = captureWarnings(/NODE_TLS_REJECT_UNAUTHORIZED/)
     vi.stubEnv('NODE_TLS_REJECT_UNAUTHORIZED', '0')
     onTestFinished(() => void vi.unstubAllEnvs())
     const stranger = await startNode('b', { tls: { ...tls, ...certify('stranger', '127.0.0.1') } })

@@ -1,6 +1,7 @@
 import { until } from '@coracle/tooling-test-support'
 import { certify } from '@coracle/tooling-test-support/certificates'
 import { withUndefined } from '@coracle/tooling-test-support/options'
+import { captureWarnings } from '@coracle/tooling-test-support/warnings'
 import { expect, test } from 'vitest'
 import { resolveOptions } from '../src/options.ts'
 import { beat, refusals, startNode } from './nodes.ts'
@@ -32,6 +33,7 @@ test('nodes connect with undefined TLS options, also after renewTls', async () =
 test.for([[undefined], [null], ['true']])(
   'a caller without a certificate is rejected if requestCert is %j',
   async ([requestCert]) => {
+    using _ = captureWarnings(/tls needs key and cert/)
     const b = await startNode('b', {
       tls: withUndefined({ ...tls, requestCert: requestCert as never }),
     })

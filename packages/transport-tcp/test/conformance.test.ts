@@ -2,12 +2,16 @@ import { networkTransportConformance } from '@coracle/raft-core/conformance'
 import { certify } from '@coracle/tooling-test-support/certificates'
 import { startSlowProxy } from '@coracle/tooling-test-support'
 import { existsSync } from 'node:fs'
-import { test } from 'vitest'
+import { captureWarnings } from '@coracle/tooling-test-support/warnings'
+import { beforeAll, test } from 'vitest'
 import { tcpTransport } from '../src/index.ts'
 import { vacantAddress, vacantPath } from './nodes.ts'
 
 /** These tests only wait for real keepalive timeouts, so they can wait at the same time. */
 const WAITING = /keepalive timeout|maxConnections is low|connection (stalls|stops delivering)/
+
+// Some tests of the suite pass unusable addresses.
+beforeAll(() => captureWarnings(/cannot connect to node b/)[Symbol.dispose])
 
 networkTransportConformance({
   reportsDown: true,

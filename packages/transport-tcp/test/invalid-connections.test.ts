@@ -3,6 +3,7 @@ import { until } from '@coracle/tooling-test-support'
 import * as fc from 'fast-check'
 import { createServer as createHttpServer } from 'node:http'
 import { createServer, type Socket } from 'node:net'
+import { captureWarnings } from '@coracle/tooling-test-support/warnings'
 import { describe, expect, onTestFinished, test } from 'vitest'
 import { KEEPALIVE, MAGIC } from '../src/frame.ts'
 import { encodeWelcome } from '../src/handshake.ts'
@@ -180,10 +181,12 @@ describe('handshake reply validation', () => {
   test.each(['nonsense', 'http://b', 'https://127.0.0.1:1'])(
     'reports a peer with the unusable address %s as unreachable',
     async (address) => {
+      using warnings = captureWarnings(/cannot connect to node b/)
       const a = await startNode('a')
       a.transport.setPeers([{ id: 'b', address }])
       await until(() => a.unreachable.length === 0 && a.events.length > 0)
       expect(a.events[0]).toMatchObject({ type: 'peer-unreachable', address })
+      expect(warnings.messages).toEqual([expect.stringContaining(address)])
     },
   )
 })

@@ -67,7 +67,7 @@ export async function startRealCluster(
       storage,
       transport,
       stateMachine,
-      ...(membership && { membership }),
+      ...(membership ? { membership } : { contacts: founders.peers }),
       ...REAL_TICKS,
       initialElectionTickAdvance: 9,
       ...settings,

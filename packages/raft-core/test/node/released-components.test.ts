@@ -104,6 +104,7 @@ class ReleasedMachine {
 test('a storage and state machine written for the first release still work', async () => {
   const disk = new Disk()
   const state: ReleasedState = { index: 0, words: [] }
+  const warnings = new Set<string>()
   const run = async (commands: readonly string[]): Promise<readonly number[]> => {
     const stateMachine = new ReleasedMachine(state)
     await using node = await startNode({
@@ -121,6 +122,7 @@ test('a storage and state machine written for the first release still work', asy
       tickMs: 1,
       snapshotEntries: 4,
       keepEntries: 0,
+      onWarning: (warning) => void warnings.add(warning),
     })
     for (const command of commands) {
       const count = state.words.length
@@ -135,4 +137,5 @@ test('a storage and state machine written for the first release still work', asy
   const second = await run(['f'])
   expect(second).toHaveLength(1)
   expect(state.words).toEqual(['a', 'b', 'c', 'd', 'e', 'f'])
+  expect([...warnings]).toEqual([expect.stringContaining('does not return owner')])
 })
