@@ -202,7 +202,8 @@ test('detects a snapshot that includes uncommitted entries', () => {
 test('every invariant is covered by a test in this file', async () => {
   const rules = await textOf('src/protocol/invariants.ts')
   const tests = await textOf('test/invariants.test.ts')
-  const named = [...rules.matchAll(/'(\S+ [^'\n]+)'\)$/gm)].map(([, rule]) => rule)
+  // Under `pnpm mutate`, the source has more parentheses, and semicolons.
+  const named = [...rules.matchAll(/'(\S+ [^'\n]+)'\)+;?$/gm)].map(([, rule]) => rule)
   expect(named.length).toBeGreaterThan(40)
   expect(named.filter((rule) => !tests.includes(`'${rule}'`))).toEqual([])
 })

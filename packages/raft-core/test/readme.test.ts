@@ -37,7 +37,7 @@ test('the docs list every file in the protocol, node, groups and transport direc
   const page =
     (await textOf('../../apps/docs/internals/architecture.md')) + (await textOf('src/README.md'))
   const files = Object.keys(
-    import.meta.glob('../src/{protocol,node,groups,transport}/**/*.ts'),
+    import.meta.glob('../src/{protocol,node,shared-transport,transport}/**/*.ts'),
   ).map((path) => path.split('/').at(-1))
   expect(files.length).toBeGreaterThan(40)
   for (const file of files) expect(page).toContain(`\`${file}\``)
