@@ -95,9 +95,12 @@ function forgetRemovedReplicas(hosts: readonly Host[]): void {
     for (const name of witness.stored.keys()) {
       const status = witness.statusOf(name)
       if (status === undefined || status.membershipIndex > status.commitIndex) continue
-      for (const host of hosts)
-        if (status.membership.removed.some(({ id }) => id === host.statusOf(name)?.id))
-          host.stored.get(name)?.writes.clear()
+      for (const host of hosts) {
+        const stored = host.stored.get(name)
+        // A replica has no status while it starts.
+        const own = host.statusOf(name) ?? stored?.finalStatus
+        if (status.membership.removed.some(({ id }) => id === own?.id)) stored?.writes.clear()
+      }
     }
 }
 
