@@ -1,7 +1,8 @@
 /** Tests watch events that are delayed by a slow disk read for prevKv. */
-import { expect, test, vi } from 'vitest'
+import { describe, expect, test, vi } from 'vitest'
 import { applyTo, loop, metaAt, open, rounds, signal, SlowFiles, until } from './on-disk.ts'
-import { applyPut, put } from './requests.ts'
+import type { KvCommand } from '../src/index.ts'
+import { applyPut, op, put, txn } from './requests.ts'
 import { watch, watchRequest } from './watchers.ts'
 
 /**
@@ -22,10 +23,18 @@ async function watched() {
     seen.push(`events ${revision}`)
   })
   return {
+    machine,
     stream,
     seen,
     change: (key: string) => applyTo(cooperative, { type: 'put', request: put(key) }),
+    run: (command: KvCommand) => applyTo(cooperative, command),
     ask: () => stream.requestBookmark!((revision) => seen.push(`bookmark ${revision}`)),
+    /** Completes all reads, including later ones, and waits for the watchers to catch up. */
+    completeAll: async () => {
+      files.delay = () => rounds(3)
+      for (const complete of reads.splice(0)) complete()
+      await rounds(1_000)
+    },
     completeRead: async () => {
       await until(() => reads.length > 0)
       reads.shift()!()
@@ -71,3 +80,103 @@ test.each(['pause', 'close'] as const)(
     expect(listener).not.toHaveBeenCalled()
   },
 )
+
+const OLD = 'v'.repeat(60)
+
+test('a watcher that is added during a disk read receives its previous values', async () => {
+  const { machine, run, completeAll } = await watched()
+  applyPut(machine, 'other', 'old')
+  await run({ type: 'txn', request: txn({ success: [op.put('k0'), op.put('other')] }) })
+  const request = watchRequest('other', '', { startRevision: 43, prevKv: true })
+  const { events } = watch(machine.watchStream(loop), request)
+  await completeAll()
+  expect(events).toEqual(['43 other= (was old)'])
+})
+
+test('a watcher that replaces the last watcher during a disk read receives only later events', async () => {
+  const { machine, stream, seen, change, completeAll } = await watched()
+  await change('k0')
+  await change('k1')
+  stream.close!()
+  const { events } = watch(machine.watchStream(loop), watchRequest('k', 'l'))
+  await change('k2')
+  await completeAll()
+  expect([seen, events]).toEqual([[], ['44 k2=']])
+})
+
+test('a compaction waits for delayed events, which are delivered once', async () => {
+  const { machine, stream, change, run, completeAll } = await watched()
+  const { events } = watch(stream, watchRequest('k', 'l', { prevKv: true }))
+  for (const key of ['k0', 'k1']) await change(key)
+  const compaction = run({ type: 'compact', request: { revision: 43 } })
+  await rounds(100)
+  expect(machine.compactRevision).toBe(-1)
+  await completeAll()
+  await compaction
+  expect(events).toEqual([`42 k0= (was ${OLD})`, `43 k1= (was ${OLD})`])
+})
+
+test('delayed events survive a compaction of earlier revisions', async () => {
+  const { stream, change, run, completeAll } = await watched()
+  const { events } = watch(stream, watchRequest('k', 'l', { prevKv: true }))
+  await change('k0')
+  await run({ type: 'compact', request: { revision: 41 } })
+  await completeAll()
+  expect(events).toEqual([`42 k0= (was ${OLD})`])
+})
+
+test('a progress request is ignored if a watcher starts at a future revision', async () => {
+  const { stream, seen, change, ask, completeAll } = await watched()
+  watch(stream, watchRequest('other', '', { startRevision: 43 }))
+  await change('k0')
+  ask()
+  await completeAll()
+  await change('k40')
+  expect(seen).toEqual(['events 42', 'events 43'])
+})
+
+describe('history replay that waits for the disk', () => {
+  async function replaying() {
+    const fixture = await watched()
+    const stream = fixture.machine.watchStream(loop)
+    const received = watch(stream, watchRequest('k0', '', { startRevision: 2 }))
+    await rounds(100)
+    expect(received.events).toEqual([])
+    return { ...fixture, stream, received }
+  }
+
+  test('also delivers the revisions that are written in the meantime', async () => {
+    const { received, change, completeAll } = await replaying()
+    await change('k0')
+    await completeAll()
+    await change('k0')
+    expect(received.events).toEqual([`2 k0=${OLD}`, '42 k0=', '43 k0='])
+  })
+
+  test('is cancelled by a compaction', async () => {
+    const { received, run, completeAll } = await replaying()
+    await run({ type: 'compact', request: { revision: 10 } })
+    await completeAll()
+    expect(received).toMatchObject({ compacted: 10, events: [] })
+  })
+
+  test('delivers nothing until a paused stream is resumed', async () => {
+    const { stream, received, completeAll } = await replaying()
+    stream.pause()
+    await completeAll()
+    expect(received.events).toEqual([])
+    stream.resume()
+    await completeAll()
+    expect(received.events).toEqual([`2 k0=${OLD}`])
+  })
+})
+
+test('large previous values split the history into batches without losing events', async () => {
+  await using machine = await open(new SlowFiles(), { eventLoop: loop, replayBatchBytes: 500 })
+  for (const value of ['v'.repeat(600), '']) for (const key of 'abc') applyPut(machine, key, value)
+  const stream = machine.watchStream(loop)
+  const { batches } = watch(stream, watchRequest('a', 'd', { startRevision: 5, prevKv: true }))
+  await until(() => stream.bookmark !== null)
+  const sizes = batches.map(({ events }) => events.map(({ prevKv }) => prevKv?.value.length))
+  expect(sizes).toEqual([[600], [600], [600]])
+})

@@ -56,3 +56,41 @@ test('RoundRobin keeps its position when items are added or removed', () => {
   for (const member of ['a', 'b', 'd']) circle.delete(member)
   expect(circle.next()).toBeUndefined()
 })
+
+test('overlapping ranges that share their bounds are found until they are removed', () => {
+  // Digits expose a comparison with null, which JavaScript evaluates numerically.
+  const digit = fc.constantFrom(...Array.from('123456'))
+  const range = fc.record({ from: digit, to: fc.option(digit), single: fc.constant(false) })
+  fc.assert(
+    fc.property(fc.array(range, { maxLength: 30, size: 'max' }), (ranges) => {
+      const index = new IntervalIndex<Bounds>()
+      for (const each of ranges) index.add(each, each)
+      const left = new Set(ranges)
+      for (const removed of ranges) {
+        index.remove(removed, removed)
+        left.delete(removed)
+        for (const probe of '0123456') {
+          let found = 0
+          index.forEach(probe, () => (found += 1))
+          const { length } = [...left].filter(
+            ({ from, to }) => from <= probe && probe < (to ?? 'z'),
+          )
+          expect([found, index.covers(probe)]).toEqual([length, length > 0])
+        }
+      }
+    }),
+    { numRuns: 30, seed: 1 },
+  )
+})
+
+test.each([1, -1])(
+  'ranges that are added in order do not overflow the stack (step: %i)',
+  (step) => {
+    const index = new IntervalIndex<object>()
+    for (let at = 0; at < 20_000; at++)
+      index.add({ from: `${50_000 + step * at}`, to: null, single: false }, {})
+    let found = 0
+    index.forEach('9', () => (found += 1))
+    expect(found).toBe(20_000)
+  },
+)

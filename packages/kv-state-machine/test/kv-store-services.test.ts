@@ -1,8 +1,10 @@
-import { once } from 'node:events'
+import { getEventListeners, once } from 'node:events'
 import { inspect } from 'node:util'
+import { RaftError } from '@coracle/raft-core'
 import { until, virtualWorld } from '@coracle/test-clock'
 import { describe, expect, onTestFinished, test, vi } from 'vitest'
 import {
+  KvError,
   type KvKeys,
   type KvMirror,
   type KvRangeOptions,
@@ -66,6 +68,66 @@ describe('a renewed lease', () => {
     const { kv, node } = await startCluster()
     beforeResponse(node, 1, () => sleep(9_000))
     expect(await kv.leases.renew(await kv.lease(6))).toBe(6)
+  })
+
+  test('is rejected after three slow grants', async () => {
+    const { kv } = await startCluster()
+    const { grant } = kv.leases
+    const slow = vi.spyOn(kv.leases, 'grant')
+    for (let count = 0; count < 3; count++)
+      slow.mockImplementationOnce((ttl) => grant(ttl).finally(() => sleep(4_500)))
+    await expect(kv.lease(6)).rejects.toMatchObject({ code: 'UNAVAILABLE' })
+    expect(slow).toHaveBeenCalledTimes(3)
+  })
+
+  test('survives failed renewals, which are retried after a short delay', async () => {
+    const { kv, node } = await startCluster()
+    const lease = await kv.lease(6)
+    const propose = vi.spyOn(node, 'propose').mockRejectedValue(new KvError('NO_SPACE'))
+    await sleep(4_500)
+    expect(propose.mock.calls.length).toBeLessThan(10)
+    propose.mockRestore()
+    await sleep(10_000)
+    expect(lease.ended.aborted).toBe(false)
+  })
+
+  test('reports the last failed renewal as the cause of its end', async () => {
+    const { kv, node } = await startCluster()
+    const lease = await kv.lease(6)
+    const cause = new RaftError('PROPOSAL_DROPPED', 'the queue is full')
+    const propose = vi.spyOn(node, 'propose').mockRejectedValue(cause)
+    await once(lease.ended, 'abort')
+    expect(lease.ended.reason).toMatchObject({ code: 'UNAVAILABLE', cause })
+    propose.mockClear()
+    await sleep(3_000)
+    expect(propose).not.toHaveBeenCalled()
+  })
+
+  test('is renewed three times per TTL, until it is revoked', async () => {
+    const { kv, node } = await startCluster()
+    const lease = await kv.lease(6)
+    const propose = vi.spyOn(node, 'propose')
+    await sleep(7_000)
+    expect(propose).toHaveBeenCalledTimes(3)
+    await lease.revoke()
+    expect(lease.ended.reason).toMatchObject({ code: 'LEASE_NOT_FOUND' })
+    propose.mockClear()
+    await sleep(7_000)
+    expect(propose).not.toHaveBeenCalled()
+  })
+
+  test('can be closed without a quorum, although revoke() rejects', async () => {
+    const { id, kv, isolate } = await startCluster()
+    const lease = await kv.lease(60)
+    isolate(id)
+    await expect(lease.revoke()).rejects.toThrow(RaftError)
+    await expect(lease.close()).resolves.toBeUndefined()
+  })
+
+  test('has already ended if the store closed during its grant', async () => {
+    const { kv, node } = await startCluster()
+    beforeResponse(node, 1, () => kv.close())
+    expect((await kv.lease(6)).ended.reason).toMatchObject({ code: 'STOPPED' })
   })
 
   test('ends if a renewal is confirmed too late, even before its overdue timer runs', async () => {
@@ -273,6 +335,89 @@ describe('a mirror', () => {
     expect(changes).toEqual(['put changed was 1', 'delete deleted was 1'])
   })
 
+  /** Starts a mirror whose member misses a compacted write, and whose next list fails with `error`. */
+  async function relisting(error: Error) {
+    const { id, kv, node, leader, network, isolate } = await startCluster(SHORT_HISTORY)
+    const mirror = await kv.mirror({ prefix: '' })
+    isolate(id)
+    await leader.kv.put('key', 'old')
+    const { revision } = await leader.kv.put('key', 'new')
+    await sleep(5_000)
+    await leader.node.snapshot()
+    vi.spyOn(node, 'read').mockRejectedValueOnce(error)
+    network.heal()
+    return { mirror, revision }
+  }
+
+  test.each([new KvError('COMPACTED'), new RaftError('UNAVAILABLE', 'interrupted')])(
+    'lists its keys again if the list fails with $code',
+    async (error) => {
+      const { mirror, revision } = await relisting(error)
+      await mirror.reached(revision)
+      expect(contents(mirror)).toEqual(['key=new'])
+    },
+  )
+
+  test.each([
+    new KvError('FUTURE_REVISION'),
+    Object.assign(new Error('the disk failed'), { code: 'UNAVAILABLE' }),
+  ])('ends if the list fails with another error: $name', async (error) => {
+    const { mirror, revision } = await relisting(error)
+    await expect(mirror.reached(revision)).rejects.toBe(error)
+    expect(mirror.ended.reason).toBe(error)
+  })
+
+  test('lists its keys only once, and then follows their changes', async () => {
+    const { kv, node } = await startCluster()
+    const read = vi.spyOn(node, 'read')
+    const keys = { prefix: 'a' }
+    const onChange = vi.fn<() => void>()
+    await using mirror = await kv.mirror(keys, { onChange })
+    keys.prefix = 'b'
+    await mirror.reached((await putAll(kv, ['a', 'b'], '1')).revision)
+    await mirror.reached((await kv.delete('a')).revision)
+    await sleep(1)
+    expect(read).toHaveBeenCalledOnce()
+    expect(onChange.mock.calls).toMatchObject([
+      [{ revision: 2, events: [{ type: 'put', pair: { keyText: 'a' }, previous: null }] }],
+      [{ revision: 3, events: [{ type: 'delete', previous: { text: '1' } }] }],
+    ])
+  })
+
+  test.each(['close', 'dispose', 'abort'] as const)('stops syncing after %s', async (how) => {
+    const { kv, stateMachine } = await startCluster()
+    const abort = new AbortController()
+    const mirror = await kv.mirror('key', { signal: abort.signal })
+    const waiting = mirror.reached(2).catch((error: unknown) => error)
+    if (how === 'abort') abort.abort(new RaftError('STOPPED', 'cancelled'))
+    else await (how === 'close' ? mirror.close() : mirror[Symbol.asyncDispose]())
+    expect(await waiting).toMatchObject({ code: 'STOPPED' })
+    await kv.put('key', '')
+    expect([contents(mirror), stateMachine.watchCounts().watchers]).toEqual([[], 0])
+    expect(getEventListeners(abort.signal, 'abort')).toEqual([])
+  })
+
+  test('stops waiting for a revision when the signal aborts', async () => {
+    const { kv } = await startCluster()
+    const { clock } = virtualWorld()
+    const mirror = await kv.mirror('key')
+    const abort = new AbortController()
+    const waiting = mirror.reached(2, { signal: abort.signal })
+    const abortedAtMs = clock.now
+    abort.abort(new Error('cancelled'))
+    await expect(waiting).rejects.toThrow('cancelled')
+    expect([clock.now, getEventListeners(abort.signal, 'abort')]).toEqual([abortedAtMs, []])
+    await expect(mirror.reached(1.5)).rejects.toThrow('revision must be')
+    await expect(mirror.reached(1, { timeout: 1 } as never)).rejects.toThrow('unknown field')
+  })
+
+  test('maps each invalid byte of a key to a lone surrogate', async () => {
+    const { kv } = await startCluster()
+    for (const key of [Uint8Array.of(0x61, 0x7f, 0x80), 'ä', '\uFEFFa']) await kv.put(key, '')
+    const { pairs } = await kv.mirror({ prefix: '' })
+    expect([...pairs.keys()]).toEqual(['a\x7f\udc80', 'ä', '\uFEFFa'])
+  })
+
   test('keeps keys apart that are not valid UTF-8, and ends with its store', async () => {
     const { kv } = await startCluster()
     for (const byte of [0xfe, 0xff]) await kv.put(Uint8Array.of(byte), '')
@@ -309,6 +454,29 @@ describe('watches', () => {
     expect((await resumed.next()).value).toEqual({ events: [], revision: 1 })
   })
 
+  test.each(['watch', 'watchBatches'] as const)(
+    '%s() drops its buffered events when the signal aborts',
+    async (method) => {
+      const { kv } = await startCluster()
+      const abort = new AbortController()
+      const watch = kv[method]({ prefix: '' }, { signal: abort.signal })
+      await Promise.all([watch.next(), putAll(kv, ['a', 'b'])])
+      abort.abort()
+      expect(await watch.next()).toEqual({ done: true, value: undefined })
+      expect(getEventListeners(abort.signal, 'abort')).toEqual([])
+      const aborted = kv[method]({ prefix: '' }, { signal: abort.signal })
+      expect(await aborted.next()).toMatchObject({ done: true })
+    },
+  )
+
+  test('invalid arguments and a closed store throw synchronously', async () => {
+    const { kv } = await startCluster()
+    expect(() => kv.watch('key', { startRevision: 0 })).toThrow('startRevision must be')
+    expect(() => kv.watch('key', { revision: 1 } as never)).toThrow('unknown field "revision"')
+    await kv.close()
+    expect(() => kv.watch('key')).toThrow('the store is closed')
+  })
+
   test('a bulk delete is delivered over several event-loop iterations', async () => {
     const { kv } = await startCluster()
     for (let n = 0; n < 5; n++)
@@ -337,6 +505,9 @@ test.each<[KvKeys, KvRangeOptions, string]>([
   [{ prefix: '' }, { order: 'descending', after: 'c' }, 'ba'],
   [{ from: 'b', to: 'd' }, { order: 'descending', after: 'z' }, 'cb'],
   [{ from: 'b', to: 'd' }, { after: 'b' }, 'c'],
+  [{ from: 'c' }, { after: 'a' }, 'cd'],
+  [{ from: 'c', to: 'b' }, {}, ''],
+  [{ from: 'b' }, { order: 'descending', after: 'b' }, ''],
 ])('the range %j with %j is "%s"', async (keys, options, expected) => {
   const { kv } = await startCluster()
   await putAll(kv, ['a', 'b', 'c', 'd'])
@@ -378,6 +549,26 @@ test('a full store accepts writes again after all keys were deleted in one revis
   await sleep(5_000)
   expect(await putAll(kv, keys)).toMatchObject({ revision: 4 })
   await expect(putAll(kv, keys)).rejects.toMatchObject({ code: 'NO_SPACE' })
+})
+
+test('the quota counts the larger branch of a transaction, and no reads or deletes', async () => {
+  const { kv } = await startCluster({ quotaBackendBytes: 150_000 })
+  const [a, b] = ['a', 'b'].map((put) => ({ put, value: new Uint8Array(100_000) }))
+  await expect(kv.txn({ success: [a!, b!] })).rejects.toMatchObject({ code: 'NO_SPACE' })
+  expect(await kv.txn({ success: [a!], failure: [b!] })).toMatchObject({ succeeded: true })
+  const full = await startCluster({ quotaBackendBytes: 1 })
+  const txn = full.kv.txn({ success: [{ get: 'a' }, { delete: 'a' }] })
+  expect(await txn).toMatchObject({ succeeded: true })
+})
+
+test.each<[object, string]>([
+  [{ quotaBackendBytes: -1 }, 'quotaBackendBytes must be'],
+  [{ quotaBackendBytes: 1, autoCompaction: { mode: 'revision', retention: 5 } }, 'periodic'],
+  [{ autoCompaction: { mode: 'daily' } }, 'mode'],
+  [{ stateMachine: {} }, 'stateMachine.cooperative must be'],
+  [{ onWarning: true }, 'onWarning must be'],
+])('the options %j are rejected', async (options, message) => {
+  await expect(startCluster(options)).rejects.toThrow(message)
 })
 
 test('a quota is rejected if no compaction could ever free space', async () => {

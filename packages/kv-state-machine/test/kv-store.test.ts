@@ -1,3 +1,4 @@
+import { inspect } from 'node:util'
 import { memoryStateFiles } from '@coracle/raft-core'
 import { until, virtualWorld } from '@coracle/test-clock'
 import { describe, expect, test, vi } from 'vitest'
@@ -188,6 +189,37 @@ describe('reads and writes', () => {
     ['txn', [{ compare: [{ key: 'k', version: undefined }], success }], 'version must be'],
     ['txn', [{ compare: [{ key: 'k', version: 0, value: '' }], success }], 'exactly one'],
     ['txn', [{ success: [...success, { delete: 'k' }] }], 'twice'],
+    [
+      'txn',
+      [{ failure: [{ put: 'a', value: '' }, ...success, { delete: { from: 'k' } }] }],
+      'twice',
+    ],
+    ['txn', [{ compare: [{ key: 'k' }], success }], 'exactly one'],
+    ['txn', [{ compare: [{ key: 'k', version: 0, op: '>' }], success }], 'unknown field "op"'],
+    ['txn', [{ compare: [{ key: 'k', version: 0, is: '>=' }], success }], 'is must be'],
+    ['txn', [{ success: [{ put: 'k', value: '', ttl: 5 }] }], 'unknown field "ttl"'],
+    ['txn', [{ success: [{ delete: 'k', prefix: true }] }], 'unknown field "prefix"'],
+    ['txn', [{ success: [{ get: 'k', limit: 1 }] }], 'unknown field "limit"'],
+    ['txn', [{ success: [null] }], 'an operation must be'],
+    ['txn', [{ success }, { lease: 1n }], 'unknown field "lease"'],
+    ['delete', ['k', { prefix: true }], 'unknown field "prefix"'],
+    ['delete', [null], 'key must be'],
+    ['delete', [{ to: 'b' }], 'from must be'],
+    ['delete', [{ from: 'a', end: 'b' }], 'unknown field "end"'],
+    ['put', ['k', new Uint16Array(1)], 'value must be'],
+    ['put', ['k', '', { lease: '1x' }], 'lease must be'],
+    ['put', ['k', '', { lease: 'x1' }], 'lease must be'],
+    ['put', ['k', '', { signal: true }], 'signal must be'],
+    ['get', ['k', { revision: 0 }], 'revision must be'],
+    ['get', ['k', { limit: 1 }], 'unknown field "limit"'],
+    ['range', ['k', { after: 'a' }], 'after requires'],
+    ['range', ['k', { order: 'up' }], 'order must be'],
+    ['range', ['k', { reverse: true }], 'unknown field "reverse"'],
+    ['lease', [0], 'ttlSeconds must be'],
+    ['lease', [9_000_000_001], 'at most 9000000000'],
+    ['lease', [9, { ttl: 9 }], 'unknown field "ttl"'],
+    ['mirror', ['k', { onChange: true }], 'onChange must be'],
+    ['mirror', ['k', { limit: 1 }], 'unknown field "limit"'],
   ] as const)(
     '%s() rejects the invalid arguments %o without proposing a command',
     async (method, args, message) => {
@@ -197,6 +229,81 @@ describe('reads and writes', () => {
       expect(await node.read()).toBe(before)
     },
   )
+
+  test('a transaction may have 1,000 operations, but no more', async () => {
+    const { kv } = await startCluster()
+    const gets = (length: number) => ({ success: Array.from({ length }, () => ({ get: 'k' })) })
+    expect((await kv.txn(gets(1_000))).results).toHaveLength(1_000)
+    await expect(kv.txn(gets(1_001))).rejects.toThrow('at most 1000 items')
+  })
+
+  test('a transaction may put keys outside the ranges that it deletes, and read any key', async () => {
+    const { kv } = await startCluster()
+    const deletes = [{ delete: { from: 'a', to: 'b' } }, { delete: { from: 'l' } }]
+    const { results } = await kv.txn({
+      success: [...success, ...deletes, { get: { from: 'a' } }, { get: 'z' }],
+    })
+    expect(results).toMatchObject([[], [], [], [{ keyText: 'k' }], []])
+  })
+
+  test('a read is not affected by later changes to its keys', async () => {
+    const { kv } = await startCluster()
+    for (const key of 'abc') await kv.put(key, '')
+    const [a, c] = [Uint8Array.of(0x61), Uint8Array.of(0x63)]
+    const reads = [a, { prefix: a }, { from: a, to: c }].map((keys) => kv.range(keys))
+    for (const bytes of [a, c]) bytes.fill(0x7a)
+    expect((await Promise.all(reads)).map(({ pairs }) => pairs.length)).toEqual([1, 1, 2])
+  })
+
+  test('strings are encoded as UTF-8 at the boundary of ASCII', async () => {
+    const { kv } = await startCluster()
+    await kv.put('\x7f', '\x80')
+    const { key, value } = (await kv.get('\x7f'))!
+    expect([[...key], [...value]]).toEqual([[0x7f], [0xc2, 0x80]])
+  })
+
+  test('a read at an unavailable revision rejects with an explanation', async () => {
+    const { kv } = await startCluster()
+    const error = {
+      code: 'FUTURE_REVISION',
+      message: expect.stringContaining('does not exist yet'),
+    }
+    await expect(kv.get('k', { revision: 9 })).rejects.toMatchObject(error)
+    await expect(kv.range('k', { revision: 9 })).rejects.toMatchObject(error)
+  })
+
+  test('a range on a partitioned member does not return stale keys', async () => {
+    const { kv, id, isolate } = await startCluster()
+    isolate(id)
+    await expect(kv.range({ prefix: '' })).rejects.toMatchObject({ code: 'UNAVAILABLE' })
+  })
+
+  test('a write with an aborted signal has no effect', async () => {
+    const { kv } = await startCluster()
+    const signal = AbortSignal.abort(new Error('cancelled'))
+    await expect(kv.put('k', '', { signal })).rejects.toThrow('cancelled')
+    await expect(kv.leases.grant(9, { signal })).rejects.toThrow('cancelled')
+    await expect(kv.leases.revoke(1n, { signal })).rejects.toThrow('cancelled')
+    expect(await kv.get('k')).toBeNull()
+  })
+
+  test('the value of a pair in a range can be replaced', async () => {
+    const { kv } = await startCluster()
+    for (const key of 'ab') await kv.put(key, key.repeat(100))
+    const pair = (await kv.range({ prefix: '' })).pairs[0]!
+    const value = Uint8Array.of(0x78)
+    expect(Object.assign(pair, { value }).value).toBe(value)
+    expect(pair.text).toBe('x')
+  })
+
+  test('a binary key appears as base64 in JSON, and as bytes in logs', async () => {
+    const { kv } = await startCluster()
+    await kv.put(Uint8Array.of(255), 'v')
+    const pair = await kv.get(Uint8Array.of(255))
+    const numbers = { createRevision: 2, modRevision: 2, version: 1, lease: '0' }
+    expect(JSON.parse(JSON.stringify(pair))).toEqual({ key: '/w==', text: 'v', ...numbers })
+    expect(inspect(pair)).toContain('key: Uint8Array(1) [ 255 ]')
+  })
 
   test('a key-value pair works with object spread and JSON.stringify', async () => {
     const { kv } = await startCluster()
@@ -255,6 +362,21 @@ describe('leases', () => {
     expect(await kv.get('k')).toBeNull()
   })
 
+  test('a lease can have the maximum TTL and a negative id', async () => {
+    const { kv, node } = await startCluster()
+    expect((await kv.leases.grant(9_000_000_000)).ttl).toBe(9_000_000_000)
+    await node.propose(encodeCommand({ type: 'lease-grant', request: { id: -12n, ttl: 9 } }))
+    expect(await kv.leases.renew('-12')).toBe(9)
+  })
+
+  test.each(['grant', 'revoke'] as const)('%s() reports a rejected command', async (method) => {
+    const { kv, node } = await startCluster()
+    const result = { type: 'failure', code: 'NO_SPACE' } as const
+    vi.spyOn(node, 'propose').mockResolvedValueOnce({ index: 1, term: 1, result })
+    const call = method === 'grant' ? kv.leases.grant(9) : kv.leases.revoke(1n)
+    await expect(call).rejects.toMatchObject({ code: 'NO_SPACE' })
+  })
+
   test('granting a lease skips ids that are already in use', async () => {
     const { kv, node } = await startCluster()
     const { id } = await kv.leases.grant(9)
@@ -277,6 +399,13 @@ test.each([
     expect(stateMachine.compactRevision).toBe(revision)
   },
 )
+
+test('leases expire if compaction is disabled', async () => {
+  const { kv, stateMachine } = await startCluster({ autoCompaction: false })
+  await kv.put('k', '', { lease: await kv.leases.grant(3) })
+  await sleep(6_000)
+  expect(stateMachine.keyCount).toBe(0)
+})
 
 describe('watches', () => {
   test('a watch misses no events when its member catches up from a snapshot', async () => {

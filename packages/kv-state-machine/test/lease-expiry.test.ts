@@ -399,6 +399,26 @@ describe('a leader that was paused', () => {
 })
 
 describe('leases in bulk', () => {
+  test('a lease that is revoked during the quorum check does not block other expiries', async () => {
+    using cluster = await startCluster(['a'])
+    for (const id of [1, 2]) grant(cluster, id, 2)
+    cluster.member('a').onRead = async () =>
+      void cluster.commit({ type: 'lease-revoke', request: { id: 1n, renewal: 0 } })
+    await cluster.pass(2_000 + CHECK_MS)
+    expect([exists(cluster, 2), cluster.member('a').expiry.expired]).toEqual([false, 1])
+  })
+
+  test('the leader checks its quorum only if a lease has expired', async () => {
+    using cluster = await startCluster(['a'])
+    let reads = 0
+    cluster.member('a').onRead = async () => void (reads += 1)
+    grant(cluster, 1, 12)
+    await cluster.pass(11_000)
+    expect([checkpoints(cluster), reads]).toEqual([[[6]], 0])
+    await cluster.pass(1_000 + CHECK_MS)
+    expect([checkpoints(cluster), reads]).toEqual([[[6]], 1])
+  })
+
   test('lease expiry is limited to 1000 revocations per second', async () => {
     using cluster = await startCluster(['a'])
     for (let id = 1; id <= 2_500; id++) grant(cluster, id, 5)
@@ -472,6 +492,15 @@ describe('lease checkpoints', () => {
 })
 
 describe('lease deadlines', () => {
+  test('a checkpoint never postpones a deadline', async () => {
+    using cluster = await startCluster()
+    grant(cluster, 1, 60)
+    await cluster.pass(2_000)
+    const checkpoint = { id: 1n, renewal: 1, remainingTtl: 59 }
+    cluster.commit({ type: 'lease-checkpoint', request: { checkpoints: [checkpoint] } })
+    expect(remainingMs(cluster, 1, 'b')).toBe(58_000)
+  })
+
   test('every member tracks a lease until it is revoked', async () => {
     using cluster = await startCluster()
     const members = ['a', 'b', 'c']

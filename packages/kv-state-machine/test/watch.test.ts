@@ -1,6 +1,7 @@
 import { describe, expect, test } from 'vitest'
 import { kvStateMachine, type KvStateMachine, type KvStateMachineOptions } from '../src/index.ts'
 import { applyCompact, applyDelete, applyPut, applyTxn, op } from './requests.ts'
+import { checkWatchModel } from './watch-model.ts'
 import { opened, watch, watchRequest } from './watchers.ts'
 
 /** Creates a store with revisions 2 to 5: put a=1, put b=1, put a=2, delete a. */
@@ -214,6 +215,95 @@ describe('a paused stream', () => {
 })
 
 describe('history replay', () => {
+  test('a watcher reports the revision that it will replay next', () => {
+    const machine = filled({ replayPerTurn: 1 })
+    const { stream, turns } = opened(machine)
+    const { watcher } = watch(stream, watchRequest('a', '', { startRevision: 2 }))
+    expect(watcher.behindFrom).toBe(2)
+    turns.take()
+    expect(watcher.behindFrom).toBe(3)
+    turns.takeAll()
+    expect(watcher.behindFrom).toBeNull()
+  })
+
+  test('all watchers share one scheduled callback', () => {
+    const { stream, turns } = opened(filled())
+    for (const key of 'abc') watch(stream, watchRequest(key, '', { startRevision: 1 }))
+    expect(turns.waiting).toBe(1)
+  })
+
+  test('a watcher of a single key receives only that key from a revision that spans batches', () => {
+    const machine = kvStateMachine({ replayPerTurn: 1 })
+    applyTxn(machine, { success: [op.put('a', '1'), op.put('b', '1'), op.del('a', '\0')] })
+    const { stream, turns } = opened(machine)
+    const { batches, events } = watch(stream, watchRequest('a', '', { startRevision: 2 }))
+    turns.takeAll()
+    expect([batches.length, events]).toEqual([1, ['2 a=1', '2 -a']])
+  })
+
+  test('small reads for many watchers are spread over several event-loop iterations', () => {
+    const { stream, turns } = opened(filled({ replayPerTurn: 100 }))
+    const request = watchRequest('b', '', { startRevision: 1 })
+    const all = Array.from({ length: 50 }, () => watch(stream, request))
+    turns.take()
+    const served = all.filter(({ events }) => events.length > 0).length
+    expect(served).toBeGreaterThan(5)
+    expect(served).toBeLessThan(25)
+  })
+
+  describe('of a range that is too busy for index lookups', () => {
+    /** Creates a store in which revisions 2 to 31 each write the same 100 keys. */
+    function busy(): KvStateMachine {
+      const machine = kvStateMachine()
+      const success = Array.from({ length: 100 }, (_, at) => op.put(`k${at}`))
+      for (let count = 0; count < 30; count++) applyTxn(machine, { success })
+      return machine
+    }
+    const from = (startRevision: number, options = {}) =>
+      watchRequest('k', 'l', { startRevision, ...options })
+
+    test('watchers share a scan, but keep their own start revisions and filters', () => {
+      const machine = busy()
+      applyDelete(machine, 'k0')
+      const { stream, turns } = opened(machine)
+      const requests = [from(9), from(2), from(4, { noPut: true }), from(3, { prevKv: true })]
+      const all = requests.map((request) => watch(stream, request))
+      turns.takeAll()
+      expect(all.map(({ events }) => [events.length, events[0], events.at(-1)])).toEqual([
+        [2_301, '9 k0=', '32 -k0'],
+        [3_001, '2 k0=', '32 -k0'],
+        [1, '32 -k0', '32 -k0'],
+        [2_901, '3 k0= (was )', '32 -k0 (was )'],
+      ])
+    })
+
+    test('twenty watchers catch up in a few event-loop iterations, in complete revisions', () => {
+      const { stream, turns } = opened(busy())
+      const sizes = Array.from({ length: 20 }, (): number[] => [])
+      for (const own of sizes)
+        stream.watch(from(2), { events: ({ events }) => own.push(events.length), compacted() {} })
+      for (let count = 0; count < 8; count++) turns.take()
+      for (const own of sizes) expect(own.reduce((sum, size) => sum + size, 0)).toBe(3_000)
+      expect(sizes.flat().filter((size) => size % 100 !== 0)).toEqual([])
+    })
+
+    test('a paused or cancelled watcher leaves the shared scan', () => {
+      const machine = busy()
+      const { stream, turns } = opened(machine)
+      const slow = opened(machine, turns).stream
+      const first = watch(stream, from(2), () => {
+        slow.pause()
+        cancelled.watcher.cancel()
+      })
+      const [paused, cancelled] = [watch(slow, from(2)), watch(stream, from(2))]
+      turns.takeAll()
+      expect([first.events.length, paused.events, cancelled.events]).toEqual([3_000, [], []])
+      slow.resume()
+      turns.takeAll()
+      expect(paused.events).toEqual(first.events)
+    })
+  })
+
   test('watchers that are catching up are served in round-robin order', () => {
     const machine = kvStateMachine({ replayPerTurn: 10 })
     for (let at = 0; at < 100; at++) applyPut(machine, at % 2 === 0 ? 'a' : 'b', `${at}`)
@@ -250,6 +340,28 @@ describe('history replay', () => {
 })
 
 describe('cancellation', () => {
+  test("a watcher that another watcher's callback cancels misses the current revision", () => {
+    const machine = kvStateMachine()
+    const { stream } = opened(machine)
+    watch(stream, watchRequest('a'), () => second.watcher.cancel())
+    const second = watch(stream, watchRequest('a'))
+    applyPut(machine, 'a')
+    expect(second.events).toEqual([])
+  })
+
+  test('cancelling a watcher twice does not affect other watchers', () => {
+    const machine = filled()
+    const { stream } = opened(machine)
+    const request = watchRequest('b', '', { prevKv: true })
+    const [leaving, staying] = [watch(stream, request), watch(stream, request)]
+    leaving.watcher.cancel()
+    leaving.watcher.cancel()
+    applyPut(machine, 'b', '2')
+    expect(staying.events).toEqual(['6 b=2 (was 1)'])
+    staying.watcher.cancel()
+    expect(stream.bookmark).toBeNull()
+  })
+
   test('a watcher cancelled during replay receives no further events', () => {
     const machine = filled({ replayPerTurn: 1 })
     const { stream, turns } = opened(machine)
@@ -317,6 +429,15 @@ describe('snapshot restore', () => {
     expect(future).toMatchObject({ compacted: null, events: ['4 a=2', '5 -a'] })
   })
 
+  test('a future start revision still applies after an older snapshot is restored', async () => {
+    const machine = filled()
+    const { stream } = opened(machine)
+    const { events } = watch(stream, watchRequest('a', '', { startRevision: 8 }))
+    await machine.restore(kvStateMachine().snapshot())
+    for (let revision = 2; revision <= 8; revision++) applyPut(machine, 'a')
+    expect(events).toEqual(['8 a='])
+  })
+
   test('events are not redelivered after an older snapshot is restored', async () => {
     const behind = kvStateMachine()
     applyPut(behind, 'a', '1')
@@ -338,3 +459,33 @@ describe('snapshot restore', () => {
     expect(later.events).toEqual(['4 a=2', '5 -a', '6 c=1'])
   })
 })
+
+describe('progress notifications', () => {
+  test('a request is answered immediately, or ignored while a watcher catches up', () => {
+    const machine = filled()
+    const { stream, turns } = opened(machine)
+    const reported: number[] = []
+    const request = () => stream.requestBookmark!((revision) => reported.push(revision))
+    request()
+    watch(stream, watchRequest('a', '', { startRevision: 1 }))
+    request()
+    turns.takeAll()
+    applyPut(machine, 'a')
+    expect(reported).toEqual([])
+    request()
+    expect(reported).toEqual([6])
+  })
+
+  test('a revision is not reported before all watchers have received it', () => {
+    const machine = kvStateMachine()
+    const { stream } = opened(machine)
+    const bookmarks: unknown[] = []
+    watch(stream, watchRequest('a'), () => bookmarks.push(stream.bookmark))
+    watch(stream, watchRequest('a'))
+    applyPut(machine, 'a')
+    expect([...bookmarks, stream.bookmark]).toEqual([null, 2])
+  })
+})
+
+test('watch guarantees hold in a fixed sample of random histories', () =>
+  checkWatchModel({ numRuns: 25, seed: 1 }))
