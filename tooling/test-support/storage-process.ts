@@ -145,6 +145,8 @@ async function startWriter(
   const path = fileURLToPath(program)
   const limit = maxFileBytes === undefined ? 'unlimited' : maxFileBytes / 512
   const shell = ['-c', `ulimit -f ${limit} && exec "$0" "$@"`, process.execPath]
+  // A full disk also fails the storage's background work, which is reported as a warning.
+  if (maxFileBytes !== undefined) shell.push('--no-warnings')
   const child = spawn(
     'sh',
     [...shell, ...FROM_SOURCES, path, location, `${fsync}`, `${dataBytes}`],

@@ -3,9 +3,13 @@ import { sharedTransport, type Transport, wrapTransport } from '@coracle/raft-co
 import { transportConformance } from '@coracle/raft-core/conformance'
 import { type Listening, parseAddress } from '@coracle/raft-core/transport'
 import { freeAddresses } from '@coracle/tooling-test-support'
+import { captureWarnings } from '@coracle/tooling-test-support/warnings'
 import { grpcTransport } from '@coracle/transport-grpc'
 import { tcpTransport } from '@coracle/transport-tcp'
-import { describe, test } from 'vitest'
+import { beforeAll, describe, test } from 'vitest'
+
+// The suite sends to an invalid address.
+beforeAll(() => captureWarnings(/cannot connect to node b/)[Symbol.dispose])
 
 function toListening(address: string): Listening {
   const { secure: _secure, ...place } = parseAddress(address)!

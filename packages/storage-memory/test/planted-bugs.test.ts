@@ -160,12 +160,12 @@ test.each<[bug: string, title: RegExp, error: RegExp, overrides: Overrides]>([
 })
 
 test('the storage suite accepts subclasses of Uint8Array and a storage without owners', async () => {
-  using _warnings = captureWarnings(/does not return owner/)
+  using _ = captureWarnings(/does not return owner/)
   class Buffer extends Uint8Array {}
   await runSuite(/data of 8 MiB|owners|crash|three Raft nodes/, (storage) => ({
     ...returningData((data) => new Buffer(data))(storage),
     async load() {
-      const { owner: _, ...stored } = await storage.load()
+      const { owner: _owner, ...stored } = await storage.load()
       return stored
     },
   }))
