@@ -107,6 +107,8 @@ export class RunLoop<Result> {
 
   /** The term and leader at the end of the previous iteration. */
   #known: { readonly term: Term; readonly leader: NodeId | null }
+  /** True until watchers have seen that this node no longer leads. */
+  #isAnnouncingStepDown = false
   /** Whether the last write was synchronous, so that the next one probably is too. */
   #storageBlocks = false
   #closed: Promise<void> | null = null
@@ -435,6 +437,7 @@ export class RunLoop<Result> {
   #sendProposals(): void {
     const raft = this.#raft
     if (!this.#proposals.canSend(raft.term) || raft.transferring) return
+    if (this.#isAnnouncingStepDown) return
     if (raft.leader !== null && this.#maySendProposals?.(raft.term) === false) return
     if (raft.role === 'leader') {
       const queue = this.#proposals.takeQueue()
@@ -533,6 +536,7 @@ export class RunLoop<Result> {
   #handleLeaderChange(): void {
     const { term, leader } = this.#raft
     if (this.#known.term === term && this.#known.leader === leader) return
+    if (this.#known.leader === this.#raft.id) this.#announceStepDown()
     this.#known = { term, leader }
     if (leader === null) return
     // Proposals may have been lost while the leader was unreachable, which goes undetected if the
@@ -541,6 +545,18 @@ export class RunLoop<Result> {
     this.#forwarding.noteNewLeader()
     this.#proposals.retry()
     this.#reads.retry()
+  }
+
+  /**
+   * Holds proposals for one event-loop iteration. A task that runs only on the leader can then
+   * cancel its proposals before they are forwarded to the next leader.
+   */
+  #announceStepDown(): void {
+    this.#isAnnouncingStepDown = true
+    this.#environment.schedule(() => {
+      this.#isAnnouncingStepDown = false
+      this.#scheduler.request()
+    })
   }
 
   /** Stops the node after its removal from the cluster. */

@@ -160,6 +160,25 @@ test('a cancelled proposal is not retried', async () => {
   expect(world.at('b').machine.state).toEqual([])
 })
 
+test('a watcher can cancel proposals before a former leader forwards them', async () => {
+  await using world = await World.of(ids)
+  world.isolate('a')
+  await world.tick(25, ['b', 'c'])
+  const { node } = world.at('a')
+  const leading = new AbortController()
+  void (async () => {
+    for await (const { role } of node.watch()) if (role !== 'leader') leading.abort()
+  })()
+  await world.settle()
+  world.heal()
+  // The proposals and the new leader's heartbeat reach the node together, as after a pause.
+  watchOutcome(node.propose(text('cancelled'), { signal: leading.signal }))
+  propose(world, 'a', 'forwarded')
+  await world.deliver(only(world.sent, 'heartbeat').findLast(({ to }) => to === 'a')!)
+  await world.tick(3)
+  for (const id of ids) expect(world.at(id).machine.state).toEqual(['forwarded'])
+})
+
 describe('a forwarded proposal that cannot be retried safely', () => {
   async function expectUnknown(world: World, between: () => Promise<unknown>): Promise<void> {
     world.loses = fromLeaderToB
