@@ -170,18 +170,14 @@ function openDatabase(path: string, { isSnapshot = false } = {}): Database {
   return db
 }
 
-/** Returns a function that checks whether the schema and the planner's statistics are unchanged. */
+/** Returns a function that checks whether the connection's cached schema is still that of the file. */
 function trackSchema(db: Database): () => boolean {
-  // Any command or query can change the cached state of a virtual table, without a trace.
+  // Even a query can change cached statistics, or the state of a virtual table, without a trace.
   const virtual = "SELECT 1 FROM sqlite_schema WHERE type = 'table' AND NOT ifnull(rootpage, 0)"
-  if (db.prepare(virtual).get()) return () => false
-  const queries = [db.prepare('PRAGMA schema_version')]
-  if (hasTable(db, 'sqlite_stat1'))
-    queries.push(
-      db.prepare("SELECT group_concat(concat_ws(' ', tbl, idx, stat)) FROM sqlite_stat1"),
-    )
-  const before = queries.map((query) => JSON.stringify(query.get()))
-  return () => queries.every((query, at) => JSON.stringify(query.get()) === before[at])
+  if (hasTable(db, 'sqlite_stat*') || db.prepare(virtual).get()) return () => false
+  const version = db.prepare('PRAGMA schema_version')
+  const before = version.get().schema_version
+  return () => version.get().schema_version === before
 }
 
 function isSameOnEveryMember(error: Error & { errcode?: number }): boolean {

@@ -241,12 +241,12 @@ test.each([
   ['INSERT INTO t VALUES (2); UPDATE t SET n = 3', 0],
   ['CREATE INDEX j ON t (n)', 1],
   ['CREATE INDEX j ON t (n); SELECT nonsense', 1],
-  ["UPDATE sqlite_stat1 SET stat = '1000 1'", 1],
+  ['ANALYZE', 3],
   ['CREATE VIRTUAL TABLE search USING fts5(text)', 3],
 ])('after %s, three writes reload the schema %i times', (first, reloads) => {
   const exec = vi.fn<(sql: string) => void>()
   using machine = new SqliteStateMachine(join(mkdtempSync(join(directory, 'm')), 'db'), (db) => {
-    db.exec('CREATE TABLE t (n); CREATE INDEX i ON t (n); INSERT INTO t VALUES (1); ANALYZE')
+    db.exec('CREATE TABLE t (n); CREATE INDEX i ON t (n); INSERT INTO t VALUES (1)')
     const original = db.exec.bind(db)
     Object.defineProperty(db, 'exec', { value: exec.mockImplementation(original) })
     return { execute: (command) => original(String(command)) }
@@ -256,6 +256,30 @@ test.each([
   machine.apply(commands.map((sql, at) => ({ index: at + 1, term: 1, data: Buffer.from(sql) })))
   // The first command always reloads the schema.
   expect(exec.mock.calls.filter(([sql]) => sql === BEGIN_COMMAND)).toHaveLength(1 + reloads)
+})
+
+test('a query does not change the row order of later writes to an analyzed database', async () => {
+  const path = join(directory, 'invoices.db')
+  using db = new DatabaseSync(path)
+  db.exec(`
+    CREATE TABLE plans (name TEXT); CREATE TABLE users (name TEXT, plan TEXT);
+    CREATE TABLE invoices (name TEXT);
+    INSERT INTO plans VALUES (2), (1), (0);
+    WITH n(i) AS (SELECT 1 UNION ALL SELECT i + 1 FROM n LIMIT 200)
+      INSERT INTO users SELECT i, i % 3 FROM n;
+    ANALYZE`)
+  const invoicesAfter = async (sql: string) => {
+    const machine = new Machine()
+    await machine.restore(existingDatabase(path, directory).snapshot())
+    machine.run('DELETE FROM invoices')
+    machine.app.query({ sql })
+    machine.run('INSERT INTO invoices SELECT u.name FROM users u JOIN plans p ON p.name = u.plan')
+    return machine.app.query({ sql: 'SELECT name FROM invoices' })
+  }
+  // Compiling this statement raises the table's cached row estimate.
+  const explained = await invoicesAfter('EXPLAIN CREATE INDEX p ON plans (name)')
+  expect(explained).toHaveLength(200)
+  expect(explained).toEqual(await invoicesAfter('SELECT 1'))
 })
 
 test('a restore replaces the target of a symbolic link', async () => {
