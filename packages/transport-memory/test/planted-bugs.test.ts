@@ -216,3 +216,24 @@ test.each(['start rejects if the address is in use', 'reconnects to a peer'])(
     expect(running.size).toBe(0)
   },
 )
+
+test('the transport suite disposes of its transports if the cluster cannot start', async () => {
+  const bodies: (() => Promise<void>)[] = []
+  const dispose = vi.fn(async () => {})
+  const network = memoryNetwork()
+  transportConformance({
+    test: (_name, body) => bodies.push(body),
+    floodMessages: 2_000,
+    open: async () => ({
+      transport: (id) =>
+        wrapTransport(network.transport(id), {
+          start: async () => (id === 'c' ? Promise.reject(new Error('cannot listen')) : undefined),
+          [Symbol.asyncDispose]: dispose,
+        }),
+      address: () => '',
+      async [Symbol.asyncDispose]() {},
+    }),
+  })
+  await expect(bodies[0]!()).rejects.toThrow('cannot listen')
+  expect(dispose).toHaveBeenCalledTimes(3)
+})

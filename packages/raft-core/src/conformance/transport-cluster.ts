@@ -191,9 +191,15 @@ export type ClusterTest = (name: string, body: (cluster: Cluster) => Promise<voi
 /** Starts a, b and c, and waits until all are connected. */
 export async function openCluster(open: () => Promise<TransportNetwork>): Promise<Cluster> {
   const cluster = new Cluster(await open())
-  for (const id of NODE_IDS) await cluster.start(id)
-  await cluster.connect()
-  return cluster
+  try {
+    for (const id of NODE_IDS) await cluster.start(id)
+    await cluster.connect()
+    return cluster
+  } catch (error) {
+    // Open transports would keep the test process alive, and so hide the error.
+    await cluster[Symbol.asyncDispose]()
+    throw error
+  }
 }
 
 export function heartbeat(from: NodeId, to: NodeId, round: number): Heartbeat {
