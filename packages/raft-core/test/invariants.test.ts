@@ -47,6 +47,17 @@ describe('an invalid state is detected', () => {
     ],
     ['only a leader has pending reads', (raft) => (follower(raft).reads.count = 1)],
     ['only a leader confirms its leadership', (raft) => (follower(raft).confirmingRound = 1)],
+    [
+      'candidates and leaders have voted for themselves',
+      (raft) => Object.assign(follower(raft), { role: 'candidate', leader: null, votedFor: 'b' }),
+    ],
+    ['a candidate has no leader', (raft) => (follower(raft).role = 'candidate')],
+    [
+      'the window starts after the compacted entries',
+      (raft) => overrideLog(raft, { compacted: { term: 1, index: raft.log.windowStart } }),
+    ],
+    ['durable entries were passed to the storage', (raft) => overrideLog(raft, { stableIndex: 5 })],
+    ['matchIndex is below nextIndex', (raft) => (raft.peers[0]!.nextIndex = 4)],
     ['a candidate has no leader', (raft) => (follower(raft).role = 'pre-candidate')],
     [
       'the window starts after the compacted entries',
@@ -114,6 +125,14 @@ describe('an invalid lease is detected', () => {
     [
       'send times of rounds are in order',
       ({ lease }) => lease.rounds.push({ round: 1, sentAt: 0 }),
+    ],
+    [
+      'send times of rounds are in order',
+      ({ lease }) => lease.rounds.push({ round: 1, sentAt: 5000 }),
+    ],
+    [
+      'send times of rounds are in order',
+      (raft) => raft.lease.rounds.push({ round: ++raft.reads.round, sentAt: 0 }),
     ],
     ['the number of lease rounds is bounded', ({ lease }) => (lease.rounds.length = 11)],
     [

@@ -2,6 +2,7 @@ import * as fc from 'fast-check'
 import { describe, expect, test } from 'vitest'
 import { Log } from '../src/protocol/log.ts'
 import { type Entry, INITIAL_HARD_STATE, ORIGIN, type Position } from '../src/types.ts'
+import { command, commands } from './support/messages.ts'
 import { share } from './support/share.ts'
 
 /** Per-entry memory overhead, in bytes. */
@@ -245,6 +246,23 @@ describe('Log', () => {
   test('rejects an append that would leave a gap', () => {
     const entry: Entry = { index: 2, term: 1, type: 'command', data: new Uint8Array(1) }
     expect(() => empty().append(entry)).toThrow('consecutive')
+  })
+
+  test.each<[string, (log: Log) => unknown]>([
+    ['slices are within the window', (log) => log.slice(2, 4, Infinity)],
+    ['slices are within the window', (log) => log.slice(3, 6, Infinity)],
+    ['compacted entries are never truncated', (log) => log.truncate(2)],
+    ['only durable entries are compacted', (log) => log.compact(2)],
+    ['only durable entries are compacted', (log) => log.compact(4)],
+    ['only entries passed to the storage can be durable', (log) => log.stabilize(4)],
+  ])('rejects a call that violates: %s', (rule, call) => {
+    const log = empty()
+    for (const entry of commands(1, 1, 1, 1)) log.append(entry)
+    log.takeUnsaved()
+    log.stabilize(3)
+    log.compact(2)
+    log.append(command(4, 1))
+    expect(() => call(log)).toThrow(rule)
   })
 
   test.each([

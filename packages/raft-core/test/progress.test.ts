@@ -47,6 +47,20 @@ describe('Inflight', () => {
     )
   })
 
+  test.each([1, 3, 5])('keeps the order of wrapped messages when resized to %i', (capacity) => {
+    const inflight = new Inflight(3)
+    for (const index of [1, 2, 3]) inflight.push(index, 10 ** index)
+    inflight.acknowledge(1)
+    inflight.push(4, 10_000)
+    inflight.resize(capacity)
+    expect(inflight.full).toBe(capacity <= 3)
+    const remaining = [1, 2, 3, 4].map((index) => {
+      inflight.acknowledge(index)
+      return inflight.bytes
+    })
+    expect(remaining).toEqual([11_100, 11_000, 10_000, 0])
+  })
+
   test('rejects messages above its capacity', () => {
     const inflight = new Inflight(1)
     inflight.push(1, 1)

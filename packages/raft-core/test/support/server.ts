@@ -31,6 +31,8 @@ export interface ServerOptions extends Partial<ProtocolOptions> {
   readonly id?: NodeId
   readonly membership?: Membership
   readonly disk?: Disk
+  /** The advertised address. */
+  readonly address?: string
   /** The initial clock value. */
   readonly now?: number
   /**
@@ -96,6 +98,7 @@ export class Server {
       bootstrap: this.options.membership ?? null,
       appliedIndex: snapshot?.meta.position.index ?? 0,
       random: this.options.random ?? (() => 0),
+      address: this.options.address ?? null,
       now: this.now,
       trace: (event) => this.events.push(event),
     })
