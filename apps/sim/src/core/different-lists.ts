@@ -24,13 +24,25 @@ export async function runDifferentLists(world: World): Promise<void> {
   const clusters = new Clusters(world)
   const configurations = pickConfigurations(world, hosts)
   if (world.random.chance(0.5)) split(world, hosts)
-  for (const host of world.random.shuffle(hosts)) {
+  // Both lists name the second host.
+  const late = world.random.derive('late start').chance(0.5) ? hosts[1] : undefined
+  const started = world.random.shuffle(hosts).filter((host) => host !== late)
+  for (const host of started) {
     await host.start(configurations.get(host) ?? {})
     await world.sleepTimeouts(world.random.next() * 0.3)
   }
-  const faults = new Faults(world, { hosts: () => hosts, start: (host) => host.resume() })
+  const running = (): readonly Host[] => hosts.filter((host) => started.includes(host))
+  const faults = new Faults(world, { hosts: running, start: (host) => host.resume() })
   await faults.during(async () => {
     for (let write = 1; write <= ROUNDS; write++) {
+      if (late !== undefined && write === ROUNDS / 2) {
+        // The late host can learn the initial voters only from nodes that have restored them.
+        world.record('fault: all restart before a late start', late.id)
+        for (const host of started) host.crash()
+        for (const host of started) host.resume()
+        started.push(late)
+        world.spawn(late.start(configurations.get(late) ?? {}))
+      }
       for (const host of hosts) clusters.observe(host)
       world.spawn(clusters.write(world.random.pick(hosts), write))
       world.spawn(clusters.read(world.random.pick(hosts)))
