@@ -215,6 +215,21 @@ export const SCENARIOS: Readonly<Record<string, Scenario>> = {
     verify: (deployment) => checkCaughtUp(deployment, 2),
   },
 
+  /** The receiver never learns that the former leader has abandoned the transfer. */
+  'snapshot transfer of a former leader hangs': {
+    plan: LIGHT_LOAD,
+    async inject(deployment) {
+      const { world, victim, healthy } = deployment
+      await receiveSnapshot(deployment, async () => {
+        if (victim.transfers === 1) await never()
+      })
+      await world.eventually('a transfer has started', () => victim.transfers > 0)
+      const successor = world.random.pick(healthy.filter((host) => host !== deployment.leader))
+      await deployment.atLeader((node) => node.transferLeadership(successor.id))
+    },
+    verify: (deployment) => checkCaughtUp(deployment, 2),
+  },
+
   'every snapshot transfer pauses for longer than the stall timeout': {
     plan: { ...LIGHT_LOAD, voters: 3, tickMs: 200, stateBytes: 100_000 },
     duration: 90,
