@@ -1,3 +1,4 @@
+import type { Random } from '@coracle/simulator/world'
 import { ACCESS_CHANGES } from './access.ts'
 import type { Caller, ClientPort } from './client-port.ts'
 import type { Host } from './host.ts'
@@ -12,11 +13,13 @@ export class Clients {
   readonly #world: World
   readonly #hosts: readonly Host[]
   readonly #checker: ResponseChecker
+  readonly #restarts: Random
 
   constructor(world: World, hosts: readonly Host[]) {
     this.#world = world
     this.#hosts = hosts
     this.#checker = new ResponseChecker(world)
+    this.#restarts = world.random.derive('restarts')
   }
 
   /** Calls a member as soon as it listens, or a little later during its startup. */
@@ -28,13 +31,28 @@ export class Clients {
     clock.after(random.next() * random.pick([0, 0, 100, 2_000]), () => this.#sendRandom(host))
   }
 
-  /** Keeps changing access while faults are injected. Calls every member after each change. */
+  /** Requests a member's state before a leader can confirm the end of its log. */
+  onServePeers(port: ClientPort, download: () => Promise<boolean>): void {
+    const check = this.#checker.expect(port, 'anonymous', 'state download', 'local')
+    this.#world.spawn(download().then((isAdmitted) => isAdmitted && check(null, 'root')))
+  }
+
+  /**
+   * Keeps changing access while faults are injected. Calls every member after each change. Some
+   * members restart first, before they have stored that the change is committed.
+   */
   async changeAccess(): Promise<void> {
     const world = this.#world
     while (world.hasFaults) {
-      const { name, port } = world.random.pick(this.#hosts)
+      const target = world.random.pick(this.#hosts)
+      const { name, port } = target
       const [kind, change] = world.random.pick(Object.entries(ACCESS_CHANGES))
       const callMembers = (): void => {
+        if (kind !== 'lease' && world.hasFaults && this.#restarts.chance(0.3)) {
+          world.record('fault: restart after an access change', name)
+          target.crash()
+          target.resume()
+        }
         for (const host of this.#hosts)
           if (kind === 'lease') this.#send(host, 'reader', KEYS_OF_LEASE)
           else this.#sendRandom(host)

@@ -58,6 +58,7 @@ export class Deployment {
     const first = this.hosts.length + 1
     const observer: HostObserver = {
       onListen: (host, port) => this.#clients.onListen(host, port),
+      onServePeers: (port, download) => this.#clients.onServePeers(port, download),
       onReady: (member) => this.#checkCluster(member),
     }
     const added = Array.from(

@@ -13,6 +13,7 @@ const STATE_DIR = server.stateLocation({ dataDir: DATA_DIR })
 
 export interface HostObserver {
   onListen(host: Host, port: ClientPort): void
+  onServePeers(port: ClientPort, download: () => Promise<boolean>): void
   onReady(member: Member): void
 }
 
@@ -168,6 +169,9 @@ export class Host extends SimulatedHost<Member, World> {
             if (!process.isAlive()) return
             this.port = port
             if (port !== null) this.#observer?.onListen(this, port)
+          },
+          onServePeers: (download) => {
+            if (process.isAlive() && this.port) this.#observer?.onServePeers(this.port, download)
           },
           onReady: (member) => {
             this.#observer?.onReady(member)

@@ -5,7 +5,7 @@ import type { RaftNode, StateFiles } from '@coracle/raft-core'
 import * as server from '@coracle/server/startup'
 import type { Process } from '../harness/process.ts'
 import type { ClientPort } from './client-port.ts'
-import { peerClientOf, servePeers } from './peer-port.ts'
+import { admitsDownload, peerClientOf, servePeers } from './peer-port.ts'
 
 /** A member that has reported that it is ready to serve clients. */
 export interface Member extends Pick<server.PeerRouteContext, 'stateMachine' | 'answerForwarded'> {
@@ -20,6 +20,8 @@ export interface Machine extends Pick<server.Platform, 'files' | 'openStorage' |
   openState(): StateFiles | null
   /** Called when the member begins to listen for clients, and with null when it stops. */
   onListen(port: ClientPort | null): void
+  /** Called when the member begins to serve its peer port, which is after `onListen`. */
+  onServePeers(download: () => Promise<boolean>): void
   onReady(member: Member): void
 }
 
@@ -91,7 +93,12 @@ async function openResources(
     storage,
     transport,
     ...(stateMachine && { stateMachine }),
-    peers: { serve: (context) => (stopServing = servePeers(process, (served = context))) },
+    peers: {
+      serve(context) {
+        stopServing = servePeers(process, (served = context))
+        machine.onServePeers(() => admitsDownload(context))
+      },
+    },
     onReady: () => machine.onReady({ ...(served as unknown as Member), cluster }),
     supervise: (serve) => serve(),
     async [Symbol.asyncDispose]() {

@@ -1,9 +1,12 @@
 /** Carries the server's peer requests over the simulated network instead of HTTP. */
 import type { ForwardedAnswer } from '@coracle/etcd-api'
 import {
+  CLUSTER_HEADER,
   parseClusterView,
   type PeerClient,
   type PeerRouteContext,
+  peerRoutes,
+  STATE_PATH,
   toClusterView,
 } from '@coracle/server/startup'
 import type { Process } from '../harness/process.ts'
@@ -22,6 +25,18 @@ export function servePeers(process: Process, member: PeerRouteContext): () => vo
     const answer = await member.answerForwarded(path, Uint8Array.from(request))
     return JSON.stringify(('response' in answer ? [...answer.response] : answer) satisfies Answer)
   })
+}
+
+/**
+ * Requests the state as `coracle repair` does, but without credentials. Resolves with whether the
+ * member's route admits the request. The route gets no snapshot to send, so it then responds with 404.
+ */
+export async function admitsDownload(member: PeerRouteContext): Promise<boolean> {
+  const headers = { [CLUSTER_HEADER]: member.clusterId }
+  const request = { method: 'POST', url: STATE_PATH, headers, async *[Symbol.asyncIterator]() {} }
+  const response = { statusCode: 0, setHeader() {}, end() {} }
+  await peerRoutes({ ...member, durable: undefined })(request as never, response as never)
+  return response.statusCode === 404
 }
 
 /** Each simulated member has a single peer URL. */

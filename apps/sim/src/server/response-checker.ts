@@ -7,8 +7,9 @@ import type { World } from './world.ts'
 /**
  * The state that a response must include: the cluster's when the request was sent, or when the member
  * started. With `local after timeout`, the member's own state is enough once the request has timed out.
+ * With `local`, it is always enough, but includes everything that the member applied before a restart.
  */
-export type Freshness = 'linearizable' | 'serializable' | 'local after timeout'
+export type Freshness = 'linearizable' | 'serializable' | 'local after timeout' | 'local'
 
 /** A lower bound of the server's request timeout. */
 const TIMEOUT_MS = 5_000
@@ -86,7 +87,8 @@ export class ResponseChecker {
       ...(freshness !== 'linearizable' && this.#appliedAtStart.get(port)),
     }
     return (header, needed) => {
-      const isLocal = freshness === 'local after timeout' && world.clock.now > sentAtMs + TIMEOUT_MS
+      const isLate = world.clock.now > sentAtMs + TIMEOUT_MS
+      const isLocal = freshness === 'local' || (freshness === 'local after timeout' && isLate)
       const minRevision = Math.max(own.revision, cluster.revision)
       const minVersion = Math.max(own.version, isLocal ? 0 : cluster.version)
       const revision = toSafeInteger(header?.revision ?? 0)
