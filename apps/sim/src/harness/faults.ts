@@ -21,7 +21,8 @@ export interface FaultTarget<Host> {
 
 /**
  * Injects the faults that every deployment must survive without an operator: crashes, power loss,
- * pauses, slow disks, partitions, slow links and DNS failures. `Invariants` has an example.
+ * pauses, slow disks, partitions, slow links and DNS failures. Some network faults affect only one of
+ * a link's connections. `Invariants` has an example.
  */
 export class Faults<Host extends SimulatedHost<unknown>> {
   readonly #world: HostWorld
@@ -76,9 +77,18 @@ export class Faults<Host extends SimulatedHost<unknown>> {
 }
 
 function commonFaults<Host extends SimulatedHost<unknown>>(
-  { clock, random, network }: HostWorld,
+  world: HostWorld,
   target: FaultTarget<Host>,
 ): Readonly<Record<string, Fault<Host>>> {
+  const { clock, random, network } = world
+  const lanes = random.derive('lanes')
+  /** Returns the only connection that a fault affects, or null if it affects the whole link. */
+  const pickLane = (): 'control' | 'bulk' | null => {
+    if (!world.capabilities.hasBulkLane || lanes.chance(0.6)) return null
+    const lane = lanes.pick(['control', 'bulk'] as const)
+    world.record('fault: only one connection', lane)
+    return lane
+  }
   const hosts = (): readonly Host[] => target.hosts()
   const crash = async (host: Host, ms: number): Promise<void> => {
     host.crash()
@@ -113,14 +123,20 @@ function commonFaults<Host extends SimulatedHost<unknown>>(
     },
     async 'one-way partition'({ address }, ms) {
       const isIncoming = random.chance(0.5)
-      for (const other of hosts())
-        if (isIncoming) network.cut(other.address, address)
-        else network.cut(address, other.address)
+      const lane = pickLane()
+      for (const other of hosts()) {
+        const [from, to] = isIncoming ? [other.address, address] : [address, other.address]
+        if (lane === null) network.cut(from, to)
+        else network.cutLane(from, to, lane)
+      }
       await clock.sleep(ms)
       network.heal()
     },
     async 'slow links'({ address }, ms) {
-      for (const other of hosts()) network.slowDown(address, other.address, ms / 10)
+      const lane = pickLane()
+      for (const other of hosts())
+        if (lane === null) network.slowDown(address, other.address, ms / 10)
+        else network.delayLane(address, other.address, lane, ms / 2)
       await clock.sleep(ms)
       network.heal()
     },

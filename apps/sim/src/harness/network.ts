@@ -91,6 +91,12 @@ export class AddressNetwork extends VirtualNetwork {
     this.cut(b, a)
   }
 
+  /** Drops the Raft messages on one of the connections from one address to another. */
+  cutLane(from: string, to: string, lane: 'control' | 'bulk'): void {
+    this.#cutUntilMs.set(`${from}>${to}`, Infinity)
+    this.delayLane(from, to, lane, Infinity)
+  }
+
   override heal(): void {
     for (const [route, untilMs] of this.#cutUntilMs)
       this.#cutUntilMs.set(route, Math.min(untilMs, this.clock.now))

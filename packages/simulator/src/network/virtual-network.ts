@@ -59,6 +59,7 @@ export class VirtualNetwork implements Network {
   readonly random: Random
   readonly #cuts = new Set<string>()
   readonly #slowdownsMs = new Map<string, number>()
+  readonly #laneDelaysMs = new Map<string, number>()
   readonly #hostOf: (id: NodeId) => string
   readonly #endpoints = new Map<NodeId, { endpoint: Endpoint; handlers: TransportHandlers }>()
   readonly #streams = new Set<SnapshotStream>()
@@ -133,8 +134,22 @@ export class VirtualNetwork implements Network {
     this.#slowdownsMs.set(this.#route(from, to), extraMs)
   }
 
+  /**
+   * Delays the messages on one connection, until `heal` is called. An infinite delay drops them.
+   * Snapshots and the other connection are not affected.
+   */
+  delayLane(from: NodeId, to: NodeId, lane: Lane, extraMs: number): void {
+    this.#laneDelaysMs.set(`${this.#route(from, to)} ${lane}`, extraMs)
+  }
+
+  #laneDelay(from: NodeId, to: NodeId, lane: Lane): number {
+    const delays = this.#laneDelaysMs
+    return delays.size > 0 ? (delays.get(`${this.#route(from, to)} ${lane}`) ?? 0) : 0
+  }
+
   heal(): void {
     this.#cuts.clear()
+    this.#laneDelaysMs.clear()
     this.#slowdownsMs.clear()
   }
 
@@ -187,6 +202,7 @@ export class VirtualNetwork implements Network {
     const sender = this.#endpoints.get(from)?.endpoint
     const bytes = this.encode(message, sender)
     sender?.sent(message, bytes)
+    if (this.#laneDelay(from, to, lane) === Infinity) return this.lose(from, to)
     if (sender?.isLaterVersion === true && this.random.chance(0.02)) {
       this.#injected('message of an unknown type')
       this.#dispatch(from, to, lane, unknownMessage(this.random))
@@ -211,6 +227,7 @@ export class VirtualNetwork implements Network {
     const link = this.#link(from, to)
     const sentAt = link.transmit(lane, this.clock.now, bytes.length / bytesPerMs)
     let arrival = sentAt + this.delayBetween(from, to) + (isHeld ? this.random.next() * holdMs : 0)
+    arrival += this.#laneDelay(from, to, lane)
     const busyUntil = link.arrivesAt[lane]
     if (!reorders) arrival = Math.max(arrival, busyUntil)
     else if (arrival < busyUntil) this.#injected('message overtaken')
