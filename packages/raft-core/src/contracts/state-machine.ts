@@ -23,7 +23,8 @@ export interface StateMachine<Result = unknown> {
    * machine. The node replays all later commands at startup. A missing value is treated as 0.
    *
    * Keep the value up to date, for example in a getter. The node reads it again after `restore`, so
-   * that it applies no command twice if the snapshot includes later commands than it should.
+   * that it applies no command twice if the snapshot includes later commands than it should. That
+   * check needs the value to change, so it can miss them if a crash makes the node repeat a restore.
    */
   readonly durableIndex: LogIndex
 

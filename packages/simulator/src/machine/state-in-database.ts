@@ -26,6 +26,8 @@ export interface Version {
   readonly syncPoint: string | null
   /** The last sync point that this node saved, for the invariant checks. A restore keeps it. */
   readonly saved: SnapshotMeta | null
+  /** True from a restore until the next sync point. A restart then repeats the restore. */
+  readonly isRestoring: boolean
 }
 
 export const NO_DATA = { base: null, commands: [], lastIndex: 0 } as const
@@ -48,6 +50,7 @@ export class StateInDatabase {
     storedIndex: 0,
     syncPoint: null,
     saved: null,
+    isRestoring: false,
   })
   readonly random: Random
   readonly isLate: boolean
@@ -81,6 +84,8 @@ export class StateInDatabase {
     const before = this.database.current
     this.database = this.database.afterPowerFailure(this.random)
     if (this.database.current !== before) this.#parts.injected('database rolled back')
+    // A node trusts `durableIndex` after a restore only if it has changed, because it may be a constant.
+    if (this.isLate && this.database.current.isRestoring) this.database.commit({ storedIndex: 0 })
     this.sync()
   }
 

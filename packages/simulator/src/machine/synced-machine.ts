@@ -77,7 +77,8 @@ class SyncedMachine implements StateMachine {
 
   saveSyncPoint(syncPoint: string): Promise<void> {
     this.#checkIdle()
-    this.#database.commit({ syncPoint, saved: JSON.parse(syncPoint) as SnapshotMeta })
+    const saved = JSON.parse(syncPoint) as SnapshotMeta
+    this.#database.commit({ syncPoint, saved, isRestoring: false })
     return this.#during(this.#wait(2).then(() => this.#state.sync()))
   }
 
@@ -131,7 +132,7 @@ class SyncedMachine implements StateMachine {
     const { header } = await splitHeader(replay(base))
     const { index: lastIndex, storedIndex = lastIndex } = header
     const syncPoint = header.syncPoint ?? random.pick([null, before.syncPoint])
-    this.#database.commit({ storedIndex, syncPoint })
+    this.#database.commit({ storedIndex, syncPoint, isRestoring: true })
     await this.#wait(random.pick([1, 10]))
     await this.#observed.restore(replay(base))
     this.#database.commit({ base, lastIndex })
