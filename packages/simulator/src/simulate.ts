@@ -1,4 +1,4 @@
-import type { RaftEvent } from '@coracle/raft-core'
+import type { NodeId, RaftEvent } from '@coracle/raft-core'
 import {
   checkArray,
   checkInteger,
@@ -177,8 +177,14 @@ export async function simulate<Input, Output>(
   const electionMs = electionMsOf(plan)
   const requestMs = plan.options.tickMs * plan.options.requestTimeoutTicks * (1 + plan.drift)
   const deadline = clock.now + 150 * electionMs + 10 * requestMs
-  // A late snapshot may leave a member that must be replaced, so only safety is required then.
+  // A late snapshot may leave a member that must be replaced, so no node has to serve then.
   const lacksMember = (): boolean => service.core.some((id) => cluster.host(id).synced?.isUnusable)
+  const finish = async (served: readonly NodeId[]): Promise<void> => {
+    // Crash the faulty nodes so that their pending requests complete with an unknown outcome.
+    for (const id of cluster.ids) if (!served.includes(id)) cluster.crash(id)
+    await clock.run(() => true)
+    observer.ended(served)
+  }
   await clock.run(
     () => violation !== null || service.isUp || lacksMember() || clock.now >= deadline,
   )
@@ -193,12 +199,11 @@ export async function simulate<Input, Output>(
       const why = await checkPreferredLeader({ cluster, plan, observers, core: service.core })
       if (why !== null) violated('preferred leader', why)
     }
-    const served = servingMembers(cluster, service.core)
-    // Crash the faulty nodes so that their pending requests complete with an unknown outcome.
-    for (const id of cluster.ids) if (!served.includes(id)) cluster.crash(id)
-    await clock.run(() => true)
-    observer.ended(served)
-  } else if (!lacksMember())
+    await finish(servingMembers(cluster, service.core))
+  } else if (lacksMember()) {
+    coverage.add('liveness: skipped')
+    await finish([])
+  } else
     violated(
       'liveness',
       `${service.core.join(' ')} are healthy but do not serve: ${statuses(cluster)}`,

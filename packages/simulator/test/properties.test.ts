@@ -13,6 +13,7 @@ import {
   type WorldView,
 } from '../src/observers/observer.ts'
 import { PROPERTIES } from '../src/properties/index.ts'
+import { noLostWrite } from '../src/properties/no-lost-write.ts'
 
 const EMPTY_DISK = { compactedIndex: 0, termAt: (_index) => null } as DiskView
 const a: Life = { id: 'a', number: 1, disk: EMPTY_DISK }
@@ -92,3 +93,16 @@ test.each(Object.entries(VIOLATIONS))(
     expect(reported).toEqual([why])
   },
 )
+
+test.each([
+  [1, []],
+  [2, ['no disk has the acknowledged entry 1/2']],
+])('without a healthy node, a disk must have the last write (term on disk: %i)', (term, why) => {
+  const disk = { snapshotIndex: 1, termAt: (_index) => term } as DiskView
+  const world = { nodes: ['a'], diskOf: () => disk } as unknown as WorldView
+  const reported: string[] = []
+  const observer = noLostWrite.watch((reason) => reported.push(reason), world)
+  observer.answered?.(write, { type: 'done', index: 2, term: 1 })
+  observer.ended?.([])
+  expect(reported).toEqual(why)
+})

@@ -98,4 +98,7 @@ export async function disruptBootstrap<Running extends AnyReplica>(
     return random.chance(0.3) ? random.next() * 2 * ELECTION_MS : 0
   }
   await clock.sleep(3 * plan.faultsMs)
+  network.onResponse = () => 0
+  network.endFaults()
+  for (const host of fleet.hosts) host.disk.endFaults()
 }

@@ -8,7 +8,7 @@ export const ELECTION_MS = 80
 export interface Plan {
   /**
    * The scenario to run:
-   * - `bootstrap`: disks are wiped during cluster bootstrap. Only safety is checked, not liveness.
+   * - `bootstrap`: disks are wiped during cluster bootstrap. The cluster may lose its quorum.
    * - `mistake`: a buggy release is deployed during fault injection and then fixed.
    * - All other scenarios start once fault injection has ended and the cluster has recovered.
    */

@@ -7,6 +7,9 @@ import { Ledger, type LedgerReplica, type Release } from './ledger.ts'
 import { ELECTION_MS } from './plan.ts'
 import { World } from './world.ts'
 
+/** How long a disrupted bootstrap gets to show that it has a quorum, in election timeouts. */
+const QUORUM_TIMEOUTS = 15
+
 /** Runs a cluster of `@coracle/replica` instances with a simulated clock, network and disks. */
 export async function simulateReplicas(options: {
   readonly seed: number
@@ -32,8 +35,15 @@ async function run(world: World): Promise<void> {
   const clients = new Clients(world, fleet, ledger)
   if (plan.scenario === 'bootstrap') {
     await disruptBootstrap(world, fleet)
-    // A majority of the disks may be lost, so no host has to serve.
-    return await clients.invariants.finish([])
+    clients.start()
+    await world.sleepTimeouts(QUORUM_TIMEOUTS)
+    // A majority of the disks may be lost. Only a cluster that has served a write has to recover.
+    if (world.tally.acknowledged === 0) {
+      world.record('liveness: skipped', 'no write was acknowledged')
+      return await clients.invariants.finish([])
+    }
+    await fleet.waitUntilHealthy()
+    return await clients.finish()
   }
   clients.start()
   const onFault = ({ address }: Host<LedgerReplica>): void => {

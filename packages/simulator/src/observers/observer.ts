@@ -130,7 +130,10 @@ export interface Observer {
   recovered?(renewal: Renewal): void
   /** Called when a client operation completes or is abandoned. */
   recorded?(recorded: Recorded): void
-  /** Called at the end of the run to check the final state. `core` lists the healthy nodes. */
+  /**
+   * Called at the end of the run to check the final state. `core` lists the healthy nodes. It is
+   * empty if the cluster cannot serve until an operator replaces a member.
+   */
   ended?(core: readonly NodeId[]): void
 }
 

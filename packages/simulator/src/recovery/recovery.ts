@@ -89,13 +89,16 @@ function chooseCore(
   const members = cluster.ids.filter((id) => memberships.some((some) => isMember(some, id)))
   const extraProbability = random.pick([0, 0.5, 1])
   const core: NodeId[] = []
-  for (const id of random.shuffle(members)) {
+  const isUnusable = (id: NodeId): boolean => cluster.host(id).synced?.isUnusable === true
+  // A node that cannot start is selected only if there is no quorum without it.
+  const order = random.shuffle(members).sort((a, b) => Number(isUnusable(a)) - Number(isUnusable(b)))
+  for (const id of order) {
     const isNeeded = memberships.some(
       (membership) =>
         (membership.voters.includes(id) || membership.outgoing.includes(id)) &&
         !isQuorum(membership, core),
     )
-    if (isNeeded || random.chance(extraProbability)) core.push(id)
+    if (isNeeded || (random.chance(extraProbability) && !isUnusable(id))) core.push(id)
   }
   return core.sort()
 }
