@@ -4,6 +4,8 @@ import type { HostWorld } from './world.ts'
 
 const CHUNK_BYTES = 2_000
 
+type Chunks = readonly (Uint8Array | Promise<Uint8Array>)[]
+
 /**
  * A state machine that lists the applied writes, and returns each write's position, starting at 1.
  * A retried write receives the same position.
@@ -13,13 +15,19 @@ export class SequenceMachine implements StateMachine<number> {
   readonly prepareSnapshot?: () => Promise<void> | undefined
   readonly canSnapshot?: () => boolean
   readonly snapshot: () => AsyncIterable<Uint8Array>
+  /** If true, the next snapshot never produces data. */
+  shouldSnapshotHang = false
   readonly #minBytes: number
   #writes: number[] = []
 
   /** Snapshots are padded to `minBytes`. */
   constructor({ capabilities, clock, random }: HostWorld, minBytes = 0) {
     this.#minBytes = minBytes
-    const capture = (): Uint8Array[] => this.#encode()
+    const capture = (): Chunks => {
+      if (!this.shouldSnapshotHang) return this.#encode()
+      this.shouldSnapshotHang = false
+      return [new Promise(() => {})]
+    }
     this.snapshot = capabilities.capturesSnapshots
       ? () => stream(capture())
       : async function* () {
@@ -64,6 +72,6 @@ export function encodeWrite(write: number, bytes = 2): Uint8Array {
   return command
 }
 
-async function* stream(chunks: readonly Uint8Array[]): AsyncGenerator<Uint8Array> {
+async function* stream(chunks: Chunks): AsyncGenerator<Uint8Array> {
   yield* chunks
 }

@@ -10,6 +10,7 @@ import {
   startNode,
   type Transport,
   wrapHandlers,
+  wrapStateMachine,
   wrapTransport,
 } from '@coracle/raft-core'
 import { SimulatedHost } from '../harness/host.ts'
@@ -39,6 +40,8 @@ export class Host extends SimulatedHost<RaftNode, World> {
   beforeChunk: () => Promise<void> = async () => {}
   /** Returns true if an outgoing message should be silently dropped. */
   shouldDrop: (message: Message) => boolean = () => false
+  /** If true, `apply` never completes. */
+  shouldApplyHang = false
   readonly #founders: readonly string[]
   readonly #priority: number
   #stateMachine = new SequenceMachine(this.world)
@@ -63,6 +66,10 @@ export class Host extends SimulatedHost<RaftNode, World> {
     return this.node && (await this.#stateMachine.read(this.node))
   }
 
+  hangNextSnapshot(): void {
+    this.#stateMachine.shouldSnapshotHang = true
+  }
+
   start(): void {
     if (this.isUp) return
     this.launch({
@@ -82,9 +89,11 @@ export class Host extends SimulatedHost<RaftNode, World> {
     const { product, tickMs, stateBytes, snapshotEntries } = world.plan
     const founders = this.#founders
     const attach = (id: NodeId): Transport => this.#attach(id, process)
-    this.#stateMachine = new SequenceMachine(world, stateBytes)
+    const machine = (this.#stateMachine = new SequenceMachine(world, stateBytes))
     const options = {
-      stateMachine: this.#stateMachine,
+      stateMachine: wrapStateMachine(machine, {
+        apply: (commands) => (this.shouldApplyHang ? new Promise(() => {}) : machine.apply(commands)),
+      }),
       storage: this.openStorage(product === 'cluster' || world.capabilities.storesOwner),
       environment: process.environment,
       trace: (event: RaftEvent) => this.#record(event),

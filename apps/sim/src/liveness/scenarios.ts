@@ -83,9 +83,26 @@ export const SCENARIOS: Readonly<Record<string, Scenario>> = {
   'disk of a distant leader is slow': {
     plan: { victim: 'leader', roundTripMs: 500 },
     inject: slowDownDisk,
-    verify({ world, victim, leader }) {
-      if (leader === victim)
-        world.violated('leadership transfers complete', 'the slow member is still the leader')
+    verify: checkReplaced,
+  },
+
+  'state machine of the leader hangs': {
+    plan: { victim: 'leader', load: 'light' },
+    inject({ victim }) {
+      victim.shouldApplyHang = true
+    },
+    verify: checkReplaced,
+  },
+
+  /** The node abandons the stream after 60 election timeouts, and then takes another snapshot. */
+  'snapshot stream of the state machine hangs once': {
+    plan: { ...LIGHT_LOAD, victim: 'follower', voters: 3, tickMs: 200 },
+    duration: 65,
+    inject: ({ victim }) => victim.hangNextSnapshot(),
+    verify({ world, victim }) {
+      const { commitIndex = Infinity, snapshotIndex = 0 } = victim.node?.status() ?? {}
+      if (commitIndex - snapshotIndex > 2 * KEEP_ENTRIES)
+        world.violated('bounded log', `${victim.address} has no snapshot after ${snapshotIndex}`)
     },
   },
 
@@ -288,6 +305,11 @@ function slowDownDisk({ world, victim }: Deployment): void {
 function receiveSnapshot(deployment: Deployment, beforeChunk: () => Promise<void>): Promise<void> {
   deployment.victim.beforeChunk = beforeChunk
   return deployment.makeVictimNeedSnapshot()
+}
+
+function checkReplaced({ world, victim, leader }: Deployment): void {
+  if (leader === victim)
+    world.violated('leadership transfers complete', 'the slow member is still the leader')
 }
 
 function checkCaughtUp({ world, victim, leader }: Deployment, maxTransfers: number): void {
