@@ -14,6 +14,7 @@ import { type RaftNode, systemEnvironment } from '@coracle/raft-core'
 import { readBody } from '../../base/read-body.ts'
 import { stateGuard } from './access.ts'
 import { splitPeerUrls } from './addresses.ts'
+import { INITIAL_INDEX } from './bootstrap-gate.ts'
 import {
   CLUSTER_HEADER,
   type ClusterView,
@@ -109,7 +110,8 @@ export function peerRoutes(context: PeerRouteContext): PeerRoutes {
     if (!(await admit(request, response))) return
     const base = await readBody(request, MAX_BODY_BYTES)
     if (base === null) return sendError(response, 413, 'the request is too large')
-    await node.snapshot()
+    // A snapshot of only the first entry would look like restored data, which disables `--auto-join`.
+    if (node.status().appliedIndex > INITIAL_INDEX) await node.snapshot()
     const snapshot = (await durable?.readSnapshot(base)) ?? null
     if (snapshot === null) return sendError(response, 404, 'not found')
     const hasChanged =

@@ -80,6 +80,16 @@ describe('an anonymous state download', () => {
   })
 
   test.each([
+    [1, 0],
+    [2, 1],
+  ])('takes a snapshot only after bootstrap (applied index %i)', async (appliedIndex, expected) => {
+    let taken = 0
+    const status = () => ({ appliedIndex, durableIndex: appliedIndex })
+    await download({ status, snapshot: async () => (taken += 1) }, { enabled: false })
+    expect(taken).toBe(expected)
+  })
+
+  test.each([
     ['enables authentication', false, { type: 'enable' }],
     ['changes a password', true, { type: 'user-change-password', user: 'root', passwordHash: 'h' }],
   ] as const)('is unavailable if an unapplied log entry %s', async (_, enabled, request) => {
