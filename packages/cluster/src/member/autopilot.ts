@@ -26,7 +26,7 @@ export class Autopilot {
   readonly #context: MemberContext
   readonly #advertised = new Map<NodeId, AdvertisedState>()
   #twoVotersSinceMs: number | null = null
-  /** Learners that are currently being probed to confirm that they can be promoted. */
+  /** Members that are currently being probed before a membership change. */
   readonly #probing = new Set<NodeId>()
 
   constructor(node: RaftNode, context: MemberContext) {
@@ -97,13 +97,14 @@ export class Autopilot {
   async change(request?: Request): Promise<void> {
     let status = this.#node.status()
     let changes = this.#plan(status, request)
-    const successors = listPromoted(changes)
+    const successors = this.#listSuccessors(changes, status)
     if (successors.length > 0) {
-      if (!(await this.#probeLearners(successors))) return
+      if (!(await this.#probeSuccessors(successors))) return
       status = this.#node.status()
       changes = this.#plan(status, request)
     }
-    if (changes.length === 0 || listPromoted(changes).some((id) => !successors.includes(id))) return
+    if (changes.length === 0) return
+    if (this.#listSuccessors(changes, status).some((id) => !successors.includes(id))) return
     const expectedIndex = status.membershipIndex
     if (!(await succeeds(this.#node.changeMembership(changes, { expectedIndex })))) return
     const message = changes.map((change) => describeChange(change, status.membership)).join(', ')
@@ -133,13 +134,26 @@ export class Autopilot {
   }
 
   /**
-   * Probes the learners that are about to be promoted, to find out whether any is shutting down.
-   * Returns true if all of them reply.
+   * Lists the learners to promote, or the member that seems to have reused a removed member's
+   * address. Delayed messages can make the previous member at an address look responsive.
    */
-  async #probeLearners(ids: readonly NodeId[]): Promise<boolean> {
+  #listSuccessors(changes: Changes, status: NodeStatus): readonly NodeId[] {
+    const [first] = changes
+    if (first?.type !== 'remove') return listPromoted(changes)
+    const address = status.membership.peers.find(({ id }) => id === first.id)?.address
+    return this.#toRoster(status)
+      .filter((member) => member.address === address && member.isResponsive && !member.isLeader)
+      .flatMap(({ id }) => (id === first.id ? [] : id))
+  }
+
+  /**
+   * Probes members, to find out whether they run at their addresses and whether any is shutting
+   * down. Returns true if all of them reply.
+   */
+  async #probeSuccessors(ids: readonly NodeId[]): Promise<boolean> {
     const { contacts } = this.#context
     if (ids.some((id) => this.#probing.has(id))) return false
-    const learners = this.#node.status().membership.peers.filter(({ id }) => ids.includes(id))
+    const peers = this.#node.status().membership.peers.filter(({ id }) => ids.includes(id))
     const ask = async ({ id, address }: Peer): Promise<boolean> => {
       this.#probing.add(id)
       const reply = await contacts.send(address, this.probe)
@@ -149,7 +163,7 @@ export class Autopilot {
       // 0.2 do not send an ID.
       return reply.state === 'member' && (reply.from?.id ?? id) === id
     }
-    return (await Promise.all(learners.map(ask))).every(Boolean)
+    return (await Promise.all(peers.map(ask))).every(Boolean)
   }
 
   #plan(status: NodeStatus, request: Request | undefined): Changes {
