@@ -61,11 +61,11 @@ const OUTAGES: Readonly<Record<string, (target: Target) => Promise<void>>> = {
     cutIncoming(target)
     return continueWithout(target)
   },
-  'a process cannot send on its bulk connections': ({ deployment, group, host }) => {
+  'a process cannot send on its bulk connections': async ({ deployment, group, host }) => {
     const { world, hosts } = deployment
     for (const { address } of hosts) world.network.cutLane(host.address, address, 'bulk')
     const others = group.members.filter((other) => other !== host)
-    return group.use((invariants) => invariants.checkProgress(others))
+    await group.use((invariants) => invariants.checkProgress(others))
   },
   'the acknowledgements of a full window are lost': (target) => {
     const { deployment, group, host } = target

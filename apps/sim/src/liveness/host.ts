@@ -92,7 +92,8 @@ export class Host extends SimulatedHost<RaftNode, World> {
     const machine = (this.#stateMachine = new SequenceMachine(world, stateBytes))
     const options = {
       stateMachine: wrapStateMachine(machine, {
-        apply: (commands) => (this.shouldApplyHang ? new Promise(() => {}) : machine.apply(commands)),
+        apply: (commands) =>
+          this.shouldApplyHang ? new Promise(() => {}) : machine.apply(commands),
       }),
       storage: this.openStorage(product === 'cluster' || world.capabilities.storesOwner),
       environment: process.environment,

@@ -35,7 +35,11 @@ export const noLostWrite: Property = {
       ended(core) {
         const hasWrite = (disk: DiskView): boolean =>
           acknowledged <= disk.snapshotIndex || disk.termAt(acknowledged) === term
-        if (core.length === 0 && term !== null && !world.nodes.some((id) => hasWrite(world.diskOf(id))))
+        if (
+          core.length === 0 &&
+          term !== null &&
+          !world.nodes.some((id) => hasWrite(world.diskOf(id)))
+        )
           violated(`no disk has the acknowledged entry ${term}/${acknowledged}`)
         for (const id of core)
           if ((reached.get(id) ?? 0) < acknowledged)

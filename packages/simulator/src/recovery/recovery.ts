@@ -91,7 +91,9 @@ function chooseCore(
   const core: NodeId[] = []
   const isUnusable = (id: NodeId): boolean => cluster.host(id).synced?.isUnusable === true
   // A node that cannot start is selected only if there is no quorum without it.
-  const order = random.shuffle(members).sort((a, b) => Number(isUnusable(a)) - Number(isUnusable(b)))
+  const order = random
+    .shuffle(members)
+    .sort((a, b) => Number(isUnusable(a)) - Number(isUnusable(b)))
   for (const id of order) {
     const isNeeded = memberships.some(
       (membership) =>
