@@ -104,7 +104,7 @@ export class Reads {
       this.#count += 1
       if (index === null) this.#unsent.push(read)
       else this.#wait({ index, requestedAtMs: Number.NEGATIVE_INFINITY, reads: [read] })
-      signal?.addEventListener('abort', abort, { once: true })
+      signal?.addEventListener('abort', abort)
     })
   }
 

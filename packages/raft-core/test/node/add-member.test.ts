@@ -1,6 +1,6 @@
-import { expect, test, vi } from 'vitest'
+import { describe, expect, test, vi } from 'vitest'
 import { Raft } from '../../src/protocol/raft.ts'
-import { text } from '../support/messages.ts'
+import { text, voters } from '../support/messages.ts'
 import { watchOutcome, World } from '../support/world.ts'
 
 const ids = ['a', 'b', 'c']
@@ -104,4 +104,80 @@ test("addMember rejects a member's id at another address", async () => {
   await world.tick(2)
   expect(outcome.error()).toMatchObject({ code: 'MEMBERSHIP_CHANGE_REFUSED' })
   expect(world.at('a').node.status().membership.peers).toContainEqual({ id: 'b', address: 'at-b' })
+})
+
+describe('a learner whose catch-up rounds take an election timeout', () => {
+  /** Lets d write one batch per `ticks`, while the log grows. Returns the batches until it is a voter. */
+  async function countRounds(ticks: number): Promise<number> {
+    await using world = await startWorld()
+    const { node } = world.at('a')
+    const { appends } = world.at('d').storage
+    world.heal()
+    watchOutcome(node.changeMembership([{ type: 'add-learner', peer: d }]))
+    await world.tick(3)
+    watchOutcome(node.reconfigure({ electionTicks: 3 }))
+    appends.isShut = true
+    watchOutcome(node.propose(text('first')))
+    await world.settle()
+    watchOutcome(node.addMember(d))
+    let rounds = 0
+    for (; !node.status().membership.voters.includes('d') && rounds < 20; rounds++) {
+      watchOutcome(node.propose(text('more')))
+      await world.tick(ticks)
+      appends.open()
+      appends.isShut = true
+      await world.settle()
+    }
+    return rounds
+  }
+
+  test('is promoted only after ten rounds, unlike a faster one', async () => {
+    expect([await countRounds(2), await countRounds(3)]).toEqual([1, 10])
+  })
+})
+
+test('addMember names a learner that belongs to another cluster', async () => {
+  await using world = await World.of(['a'], { requestTimeoutTicks: 15 })
+  await world.start('d', { membership: voters('d') })
+  const outcome = watchOutcome(world.at('a').node.addMember(d))
+  await world.tick(20)
+  expect(String(outcome.error())).toContain('d belongs to another cluster')
+})
+
+test('addMember does not retry a promotion that is rejected for another reason', async () => {
+  await using world = await startWorld()
+  const outcome = watchOutcome(world.at('a').node.addMember(d))
+  await world.tick(2)
+  using _ = vi
+    .spyOn(Raft.prototype, 'changeMembership')
+    .mockReturnValueOnce({ refused: 'pending', why: 'another change is in progress' })
+  world.heal()
+  await world.tick(10)
+  expect(outcome.error()).toMatchObject({ code: 'MEMBERSHIP_CHANGE_PENDING', leader: 'a' })
+})
+
+test('addMember changes nothing for a voter, even if it is unreachable', async () => {
+  await using world = await World.of(ids)
+  const { node } = world.at('a')
+  world.isolate('c')
+  watchOutcome(node.propose(text('x')))
+  await world.settle()
+  const outcome = watchOutcome(node.addMember({ id: 'c', address: 'at-c' }))
+  await world.settle()
+  expect(outcome.value()).toEqual(voters(...ids))
+})
+
+test("addMember counts a learner's downtime only from its last reply", async () => {
+  await using world = await startWorld()
+  const { node } = world.at('a')
+  world.heal()
+  watchOutcome(node.reconfigure({ requestTimeoutTicks: 5 }))
+  watchOutcome(node.changeMembership([{ type: 'add-learner', peer: d }]))
+  await world.tick(3)
+  world.at('d').storage.appends.isShut = true
+  watchOutcome(node.propose(text('y')))
+  await world.settle()
+  const outcome = watchOutcome(node.addMember(d))
+  await world.tick(8)
+  expect(outcome.state()).toBe('waiting')
 })

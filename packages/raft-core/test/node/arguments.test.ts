@@ -1,7 +1,7 @@
 import { describe, expect, test } from 'vitest'
 import { bootstrapMembership, type RaftNode, recoverCluster, startNode } from '../../src/index.ts'
 import { Disk } from '../support/disk.ts'
-import { text } from '../support/messages.ts'
+import { text, voters } from '../support/messages.ts'
 import { ListMachine, TestStorage, watchOutcome, World } from '../support/world.ts'
 
 const peer = { id: 'd', address: 'at-d' }
@@ -113,4 +113,63 @@ describe('defensive copies', () => {
     await world.settle()
     expect(proposal.state()).toBe('waiting')
   })
+})
+
+test.each<[string, object]>([
+  [
+    'storage.compact must be',
+    { storage: Object.assign(new TestStorage(new Disk()), { compact: 1 }) },
+  ],
+  [
+    'storage.readSnapshot must be',
+    { storage: Object.assign(new TestStorage(new Disk()), { readSnapshot: 1 }) },
+  ],
+  ['stateMachine.apply must be', { stateMachine: {} }],
+  ['stateMachine.durableIndex must be', machineWith({ durableIndex: -1 })],
+  ['stateMachine.saveSyncPoint must be', machineWith({ saveSyncPoint: true })],
+  ['stateMachine.syncPoint must be', machineWith({ saveSyncPoint() {}, syncPoint: 1 })],
+  ['environment.now must be', { environment: {} }],
+  ['membership must be the result', { membership: { ...voters('a'), learners: undefined } }],
+  ['membership.peers[0].address must be', { membership: { ...voters('a'), peers: [{ id: 'a' }] } }],
+  ['contacts must be an array', { contacts: peer }],
+])('startNode rejects its options with "%s"', async (message, options) => {
+  await expect(new World().start('a', options)).rejects.toThrow(message)
+})
+
+function machineWith(members: object): object {
+  return { stateMachine: Object.assign(new ListMachine(), members) }
+}
+
+test.each<[string, (node: RaftNode) => Promise<unknown>]>([
+  ['force must be a boolean', (node) => node.changeMembership([], { force: 'no' as never })],
+  ['changes[0] must be an object', (node) => node.changeMembership([null as never])],
+  ['{ old, replacement } must be an object', (node) => node.replaceMember('b' as never)],
+])('a membership change is rejected with "%s"', async (message, call) => {
+  await using world = await World.of(['a'])
+  const outcome = watchOutcome(call(world.at('a').node))
+  await world.settle()
+  expect(String(outcome.error())).toContain(message)
+})
+
+test('an id may have 255 bytes', async () => {
+  await using world = await World.of(['x'.repeat(255)])
+  expect(world.members.size).toBe(1)
+})
+
+test('only a node without peers may use a transport that has another id', async () => {
+  await using world = new World()
+  world.transportTraits = { nodeId: 'b' }
+  await world.start('a', { membership: voters('a') })
+  await world.start('b', { membership: voters('b', 'c') })
+  await expect(world.start('c', { membership: voters('b', 'c') })).rejects.toThrow(
+    "created with the id b, but the node's id is c",
+  )
+})
+
+test('propose() does not copy a command that is declared immutable', async () => {
+  await using world = await World.of(['a'])
+  const { node, storage } = world.at('a')
+  const command = text('x')
+  await Promise.all([node.propose(command, { isImmutable: true }), world.settle()])
+  expect(storage.disk.entries.at(-1)?.data).toBe(command)
 })

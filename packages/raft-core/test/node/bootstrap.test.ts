@@ -229,3 +229,21 @@ test('a node that sent only pre-votes is untrusted until it is added', async () 
   await world.tick(5)
   expect(world.untrusted.get('b')).toEqual([])
 })
+
+test('a blocked node warns after exactly two election timeouts', async () => {
+  await using world = await grownList()
+  const { warnings } = await world.start('b', three)
+  await world.tick(19)
+  expect(warnings).toEqual([])
+  await world.tick()
+  expect(warnings).toEqual([expect.stringContaining('does not bootstrap a new cluster')])
+})
+
+test('a node that is added to the cluster that blocked it warns only about its list', async () => {
+  await using world = await grownList()
+  const { warnings } = await world.start('b', three)
+  await world.tick(2)
+  watchOutcome(world.at('a').node.addMember(peer('b')))
+  await world.tick(25)
+  expect(warnings).toEqual([expect.stringContaining('adopts the initial voters')])
+})

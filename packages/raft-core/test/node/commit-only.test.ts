@@ -45,3 +45,11 @@ describe('a proposal with isCommitEnough', () => {
     expect([world.at('c').machine.state, outcome.state()]).toEqual([[], 'waiting'])
   })
 })
+
+test('a proposal with isCommitEnough does not resolve when only a minority has stored it', async () => {
+  await using world = await World.of([...ids, 'd', 'e'])
+  world.isolate('c', 'd', 'e')
+  const outcome = propose(world, 'a')
+  await world.tick(2)
+  expect([world.at('b').node.status().lastIndex, outcome.state()]).toEqual([3, 'waiting'])
+})

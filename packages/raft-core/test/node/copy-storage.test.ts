@@ -36,6 +36,7 @@ function wrongStorage(message: string): object {
 
 test.each([
   ['a snapshot and a log', 5_000, {}],
+  ['a log whose last batch has one entry', 4_097, {}],
   ['a snapshot beyond the end of an empty log', 0, {}],
   ['the compacted log of a durable state machine', 3, { snapshot: null }],
   ['a storage without an owner', 3, { owner: null }],

@@ -1,4 +1,5 @@
-import { describe, expect, test } from 'vitest'
+import { describe, expect, test, vi } from 'vitest'
+import { inspectState } from '../../src/node/inspect-state.ts'
 import { recoverCluster } from '../../src/node/recover-cluster.ts'
 import { DurableListMachine } from '../support/durable-machine.ts'
 import { text, voters } from '../support/messages.ts'
@@ -252,4 +253,29 @@ test('recoverCluster loads the latest snapshot from a durable state machine', as
   await world.tick(30)
   expect(again.node.status().role).toBe('leader')
   expect(again.machine.state).toEqual(a.machine.state)
+})
+
+test('a snapshot that moves to a durable state machine gets the cluster id', async () => {
+  await using world = await World.of(['a'], OPTIONS)
+  await proposeAll(world, 'a', 9)
+  const stateMachine = new DurableListMachine()
+  const [load, adopt] = [vi.spyOn(stateMachine, 'loadSnapshot'), vi.spyOn(stateMachine, 'adopt')]
+  const { signal } = new AbortController()
+  const { storage } = await world.restart('a', { stateMachine, signal })
+  expect(stateMachine.disk.snapshot?.meta).toMatchObject({ clusterId: storage.disk.owner?.cluster })
+  // Both calls may take long, so the signal of startNode must reach them.
+  expect([load.mock.lastCall, adopt.mock.lastCall]).toEqual([[{ signal }], [{ signal }]])
+})
+
+test('a durable state machine that was inspected does not load its snapshot again', async () => {
+  const { world, a } = await single()
+  await using _ = world
+  await proposeAll(world, 'a', 9)
+  const { signal } = new AbortController()
+  const inspection = { id: 'a', stored: a.storage.disk.load(), signal }
+  const stateMachine = new DurableListMachine(a.machine.disk)
+  const load = vi.spyOn(stateMachine, 'loadSnapshot')
+  const first = await inspectState(stateMachine, inspection)
+  expect((await inspectState(first.machine, inspection)).snapshot).toEqual(first.snapshot)
+  expect(load).toHaveBeenCalledOnce()
 })

@@ -207,3 +207,64 @@ describe('a hung copy is abandoned without further commands', () => {
     expect(world.at('c').machine.state).toHaveLength(10)
   })
 })
+
+describe('a stalled copy', () => {
+  async function* hang(): AsyncGenerator<Uint8Array> {
+    yield await new Promise<Uint8Array>(() => {})
+  }
+
+  /** Applies a command of 50 bytes, begins a copy, and then proposes commands of the given sizes. */
+  async function isAbandoned(members: object, options: object, sizes: readonly number[]) {
+    await using world = new World()
+    const stateMachine = Object.assign(new ListMachine(), members)
+    const { node } = await world.start('a', { ...OPTIONS, ...options, stateMachine })
+    await Promise.all([node.propose(new Uint8Array(50)), world.settle()])
+    const request = watchOutcome(node.snapshot())
+    await world.settle()
+    for (const size of sizes) watchOutcome(node.propose(new Uint8Array(size)))
+    await world.tick(121)
+    return request.state() === 'failed'
+  }
+
+  test.each([
+    [{ snapshotEntries: 0, snapshotBytes: 100 }, [99], false],
+    [{ snapshotEntries: 0, snapshotBytes: 100 }, [100], true],
+    [{ snapshotEntries: 4 }, [1, 1, 1], false],
+    [{ snapshotEntries: 4 }, [1, 1, 1, 1], true],
+  ])('with %o and the later commands %j is abandoned: %s', async (options, sizes, expected) => {
+    expect(await isAbandoned({ snapshot: () => hang() }, options, sizes)).toBe(expected)
+  })
+
+  test('of the live state is not abandoned while no command is waiting', async () => {
+    expect(await isAbandoned({ snapshot: hang }, {}, [])).toBe(false)
+  })
+
+  test('is not abandoned during prepareSnapshot, when no command may be applied', async () => {
+    const prepareSnapshot = () => new Promise(() => {})
+    expect(await isAbandoned({ prepareSnapshot }, {}, [1])).toBe(false)
+  })
+})
+
+test('a slow storage is not reported as a stalled state machine', async () => {
+  await using world = new World()
+  const { node, storage, warnings } = await world.start('a', OPTIONS)
+  storage.snapshotWrites.isShut = true
+  watchOutcome(node.snapshot())
+  await world.tick(61)
+  expect(warnings).toEqual([])
+})
+
+test('closing waits for a prepareSnapshot that finishes in time', async () => {
+  const gate = Object.assign(new Gate(), { isShut: true })
+  const stateMachine = Object.assign(new ListMachine(), { prepareSnapshot: () => gate.pass() })
+  await using world = await World.of(['a'], { stateMachine })
+  const { node } = world.at('a')
+  watchOutcome(node.snapshot())
+  await world.settle()
+  const closing = watchOutcome(node.close())
+  await world.settle()
+  expect(closing.state()).toBe('waiting')
+  gate.open()
+  await world.settle()
+  expect([closing.state(), world.timers('a')]).toEqual(['done', []])
+})

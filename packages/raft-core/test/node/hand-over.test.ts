@@ -63,3 +63,9 @@ describe('closing a leader', () => {
     expect(await node.stopped).toBe(storage.appends.failure)
   })
 })
+
+test('with a custom environment, a leader closes without a transfer by default', async () => {
+  await using world = await World.of(['a', 'b', 'c'])
+  await close(world, 'a')
+  expect(world.at('b').node.status()).toMatchObject({ leader: 'a', term: 2 })
+})

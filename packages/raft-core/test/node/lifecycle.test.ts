@@ -1,6 +1,6 @@
 import { describe, expect, test } from 'vitest'
 import type { NodeStatus } from '../../src/node/status.ts'
-import { heartbeat, text, voters } from '../support/messages.ts'
+import { heartbeat, requestVote, text, voters } from '../support/messages.ts'
 import { watchOutcome, World } from '../support/world.ts'
 
 const ids = ['a', 'b', 'c']
@@ -227,4 +227,32 @@ describe('timing', () => {
     expect(outcomes.every(({ state }) => state() === 'done')).toBe(true)
     expect(machine.applied).toEqual(Array.from({ length: 40 }, (_, at) => at + 3))
   })
+})
+
+test('transferLeadership without a target resolves when any other voter leads', async () => {
+  await using world = await World.of(ids)
+  const transfer = watchOutcome(world.at('a').node.transferLeadership())
+  await world.tick(2)
+  expect([transfer.state(), world.at('a').node.status().role]).toEqual(['done', 'follower'])
+})
+
+test('transferLeadership without a target rejects if the same node is elected again', async () => {
+  await using world = await World.of(ids)
+  world.loses = ({ type }) => type === 'timeout-now'
+  const transfer = watchOutcome(world.at('a').node.transferLeadership())
+  await world.settle()
+  await world.deliver(requestVote({ from: 'b', term: 3, last: [0, 0], transfer: true }))
+  await world.elect('a')
+  expect(String(transfer.error())).toContain('a became leader, not another voter')
+})
+
+test('the status of a healthy follower has no optional flags', async () => {
+  await using world = await World.of(ids)
+  const { node } = world.at('c')
+  for (const name of ['isLeaderDown', 'snapshotFailure', 'isRestoring', 'isPaused'])
+    expect(node.status()).not.toHaveProperty(name)
+  world.isolate(...ids)
+  world.receiver('c').onDown?.('a')
+  await world.settle()
+  expect(node.status().isLeaderDown).toBe(true)
 })

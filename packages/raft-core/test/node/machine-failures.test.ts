@@ -1,6 +1,7 @@
 import { describe, expect, test } from 'vitest'
+import { withEntries } from '../../src/node/applier.ts'
 import { DurableListMachine } from '../support/durable-machine.ts'
-import { text, voters } from '../support/messages.ts'
+import { commands, text, voters } from '../support/messages.ts'
 import { ListMachine, watchOutcome, World } from '../support/world.ts'
 
 const IDS = ['a', 'b', 'c']
@@ -120,4 +121,14 @@ test.each([
   watchOutcome(node.propose(text('x')))
   await world.settle()
   expect(await node.stopped).toBe(error)
+})
+
+test('the entries are named once, and a thrown value that is not an error is the cause', () => {
+  const entries = commands(3, 2)
+  const error = Object.assign(new Error('poison'), { stack: 'no frames' })
+  expect(withEntries(withEntries(error, entries), entries)).toMatchObject({
+    message: 'poison (while applying log entry 3)',
+    stack: 'no frames (while applying log entry 3)',
+  })
+  expect(withEntries(42, entries).cause).toBe(42)
 })

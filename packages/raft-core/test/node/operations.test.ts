@@ -1,4 +1,5 @@
-import { describe, expect, test } from 'vitest'
+import { describe, expect, test, vi } from 'vitest'
+import { type Environment, systemEnvironment } from '../../src/environment.ts'
 import { only, text, voters } from '../support/messages.ts'
 import { watchOutcome, World } from '../support/world.ts'
 
@@ -266,3 +267,12 @@ async function settled<Value>(world: World, promise: Promise<Value>): Promise<Va
   if (outcome.state() === 'failed') throw outcome.error()
   return outcome.value() as Value
 }
+
+test('reconfigure does not restart the timer unless tickMs changes', async () => {
+  const every = vi.fn<Environment['every']>(() => () => {})
+  const environment = { ...systemEnvironment(), every }
+  await using world = new World()
+  const { node } = await world.start('a', { environment })
+  await node.reconfigure({ electionTicks: 20 })
+  expect(every).toHaveBeenCalledOnce()
+})

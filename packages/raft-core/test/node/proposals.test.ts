@@ -380,3 +380,79 @@ test("a forwarded batch fits into the transport's messages", async () => {
   await world.settle()
   expect(only(world.sent, 'propose')).toHaveLength(3)
 })
+
+test('a batch is filled up to maxMessageBytes, and a larger command is sent alone', async () => {
+  await using world = await World.of(ids, { maxMessageBytes: 10 })
+  for (const size of [11, 4, 6, 5, 5, 1])
+    watchOutcome(world.at('b').node.propose(new Uint8Array(size)))
+  await world.settle()
+  const sizes = only(world.sent, 'propose').map(({ commands }) =>
+    commands.map(({ length }) => length),
+  )
+  expect(sizes).toEqual([[11], [4, 6], [5, 5], [1]])
+})
+
+test('a forwarded batch times out with its latest proposal', async () => {
+  await using world = await World.of(ids, { requestTimeoutTicks: 5 })
+  const { node } = world.at('b')
+  world.isolate('b')
+  watchOutcome(node.forgetLeader())
+  await world.settle()
+  propose(world, 'b', 'early')
+  await world.tick(2)
+  const late = propose(world, 'b', 'late')
+  world.loses = ({ type }) => type === 'propose'
+  await world.tick(4)
+  expect(late.state()).toBe('waiting')
+  await world.tick()
+  expect(late.error()).toMatchObject({ code: 'OUTCOME_UNKNOWN' })
+})
+
+test('the leader accepts a forwarded command of exactly maxCommandBytes', async () => {
+  await using world = await World.of(ids, { maxCommandBytes: 3 })
+  const outcome = propose(world, 'b', 'xyz')
+  await world.settle()
+  expect(outcome.state()).toBe('done')
+})
+
+test('a leader rejects an unordered batch from an earlier term', async () => {
+  await using world = await World.of(ids)
+  await world.deliver({
+    type: 'propose',
+    from: 'b',
+    to: 'a',
+    term: 1,
+    id: 7,
+    commands: [text('x')],
+  })
+  expect(only(world.sent, 'propose-reply')).toMatchObject([{ id: 7, accepted: 0 }])
+})
+
+test('a node queries the commit index only for proposals with isCommitEnough', async () => {
+  await using world = await World.of(ids)
+  world.loses = ({ type }) => type === 'append-entries'
+  propose(world, 'b', 'x')
+  await world.tick(3)
+  expect(only(world.sent, 'read-index')).toEqual([])
+})
+
+test('proposals get their own results if a membership change is applied between them', async () => {
+  await using world = await World.of(['a'])
+  const { node, machine } = world.at('a')
+  machine.isAsync = machine.applies.isShut = true
+  const outcomes = []
+  for (const words of ['blocks', 'before']) {
+    outcomes.push(propose(world, 'a', words))
+    await world.settle()
+  }
+  watchOutcome(node.changeMembership([{ type: 'add-learner', peer: { id: 'b', address: 'at-b' } }]))
+  outcomes.push(propose(world, 'a', 'after'))
+  await world.settle()
+  machine.applies.open()
+  await world.settle()
+  expect(outcomes.map(({ value }) => value()?.result)).toEqual([
+    'blocks is number 1',
+    'before is number 2',
+    'after is number 3',
+  ])
+})

@@ -75,3 +75,46 @@ describe('removing a voter', () => {
     expect(world.at('a').node.status().membership.voters).toEqual(ids)
   })
 })
+
+describe('the time for the quorum check', () => {
+  test.each([
+    [70, 20],
+    [5, 5],
+  ])('with requestTimeoutTicks: %i is %i ticks', async (requestTimeoutTicks, ticks) => {
+    await using world = await World.of(ids, { requestTimeoutTicks })
+    await world.tick(3)
+    world.isolate('c')
+    const changed = watchOutcome(world.at('a').node.changeMembership([remove('b')]))
+    await world.tick(ticks - 1)
+    expect(changed.state()).toBe('waiting')
+    await world.tick()
+    expect(changed.error()).toMatchObject({ code: 'MEMBERSHIP_CHANGE_REFUSED', leader: 'a' })
+  })
+
+  test('is not spent on the removal of a learner', async () => {
+    await using world = await World.of(ids)
+    const { node } = world.at('a')
+    watchOutcome(node.changeMembership([{ type: 'demote-voter', id: 'c' }]))
+    await world.tick(2)
+    world.isolate('a')
+    watchOutcome(node.changeMembership([remove('c')]))
+    await world.settle()
+    expect(node.status().membership.learners).toEqual([])
+  })
+})
+
+test('a removal has the full request timeout after its quorum check', async () => {
+  await using world = await World.of(ids, { requestTimeoutTicks: 18 })
+  const { node, machine } = world.at('a')
+  machine.isAsync = machine.applies.isShut = true
+  watchOutcome(node.propose(text('blocks the leader')))
+  await world.tick(3)
+  world.isolate('c')
+  const changed = watchOutcome(node.changeMembership([remove('b')]))
+  await world.tick(5)
+  world.heal()
+  await world.tick(15)
+  expect([node.status().membership.voters, changed.state()]).toEqual([['a', 'c'], 'waiting'])
+  await world.tick(18)
+  expect(String(changed.error())).toMatch(/within the request timeout$/)
+})

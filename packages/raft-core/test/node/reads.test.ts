@@ -464,3 +464,119 @@ describe('reads after a leader change', () => {
     expect(machine.state).toEqual(['x'])
   })
 })
+
+describe('read index requests', () => {
+  const requests = (world: World): number => only(world.sent, 'read-index').length
+
+  test('are resent every five ticks, and only while a read is waiting', async () => {
+    await using world = await World.of(ids)
+    world.loses = ({ type }) => type === 'read-index'
+    const controller = new AbortController()
+    reading(world, 'b', controller.signal)
+    await world.settle()
+    await world.tick(9)
+    expect(requests(world)).toBe(2)
+    await world.tick()
+    expect(requests(world)).toBe(3)
+    controller.abort()
+    await world.tick(12)
+    expect(requests(world)).toBe(3)
+  })
+
+  test('are resent at the next tick only if the latest one was rejected', async () => {
+    await using world = await World.of(ids)
+    world.loses = ({ type }) => type === 'read-index-reply'
+    for (let count = 0; count < 2; count++) {
+      reading(world, 'b')
+      await world.settle()
+    }
+    const counts: number[] = []
+    for (const reply of only(world.sent, 'read-index-reply')) {
+      await world.deliver({ ...reply, index: -1 })
+      await world.tick()
+      counts.push(requests(world))
+    }
+    expect(counts).toEqual([2, 3])
+  })
+
+  test('are resent immediately to a new leader', async () => {
+    await using world = await World.of(ids)
+    world.isolate('a')
+    const outcome = reading(world, 'b')
+    await world.settle()
+    await world.elect('c')
+    expect(outcome.state()).toBe('done')
+  })
+
+  test('are not completed by a reply with an id that was never sent', async () => {
+    await using world = await World.of(ids)
+    world.loses = ({ type }) => type === 'read-index-reply'
+    const outcome = reading(world, 'b')
+    await world.settle()
+    const reply = only(world.sent, 'read-index-reply')[0]!
+    await world.deliver({ ...reply, id: reply.id + 1 })
+    expect(outcome.state()).toBe('waiting')
+  })
+})
+
+test('reads complete in index order, and each frees one place in maxPendingReads', async () => {
+  await using world = await World.of(['a'], { maxPendingReads: 3 })
+  const outcomes = [5, 3, 4].map((atLeast) => readingAs(world, 'a', { atLeast }))
+  for (let count = 0; count < 2; count++) {
+    watchOutcome(world.at('a').node.propose(text('x')))
+    await world.settle()
+  }
+  expect(outcomes.map(({ value }) => value())).toEqual([undefined, 3, 4])
+  const later = [9, 9, 9].map((atLeast) => readingAs(world, 'a', { atLeast }))
+  await world.settle()
+  expect(later.map(({ state }) => state())).toEqual(['waiting', 'waiting', 'failed'])
+})
+
+test('a read with { atLeast } does not make the node count as up to date', async () => {
+  await using world = await World.of(ids)
+  readingAs(world, 'b', { atLeast: 3 })
+  watchOutcome(world.at('a').node.propose(text('x')))
+  await world.settle()
+  world.isolate('b')
+  const outcomes = [0, 60_000].map((maxLagMs) => readingAs(world, 'b', { maxLagMs }))
+  await world.settle()
+  expect(outcomes.map(({ state }) => state())).toEqual(['waiting', 'waiting'])
+})
+
+test('a read with { maxLagMs } shares a recent read index that is not applied yet', async () => {
+  await using world = await World.of(ids)
+  world.loses = ({ to, type }) => to === 'b' && type === 'append-entries'
+  watchOutcome(world.at('a').node.propose(text('x')))
+  await world.settle()
+  reading(world, 'b')
+  await world.settle()
+  world.timeMs += 100
+  const outcome = readingAs(world, 'b', { maxLagMs: 100 })
+  await world.settle()
+  expect([outcome.state(), only(world.sent, 'read-index').length]).toEqual(['waiting', 1])
+})
+
+test('request ids are integers that differ widely between incarnations', async () => {
+  await using world = await World.of(ids)
+  for (const random of [0.25, 0.5]) {
+    world.random = () => random
+    await world.restart('b')
+    await world.tick()
+    reading(world, 'b')
+    await world.settle()
+  }
+  expect(only(world.sent, 'read-index').map(({ id }) => id)).toEqual([2 ** 50 + 1, 2 ** 51 + 1])
+})
+
+test('an unconfirmed read fails with a leader hint, and frees its place', async () => {
+  await using world = await World.of(ids, { requestTimeoutTicks: 3, maxPendingReads: 2 })
+  world.loses = ({ type }) => type === 'read-index'
+  const first = reading(world, 'b')
+  await world.tick(2)
+  reading(world, 'b')
+  await world.tick(2)
+  expect(first.error()).toMatchObject({ code: 'UNAVAILABLE', leader: 'a' })
+  const later = [reading(world, 'b'), reading(world, 'b')]
+  await world.settle()
+  expect(later.map(({ state }) => state())).toEqual(['waiting', 'failed'])
+})

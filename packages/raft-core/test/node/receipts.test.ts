@@ -34,7 +34,13 @@ function open() {
     expect(tracker.copyFrom({ ...message(index, index + accepted), receipts })).toEqual([])
     return receipt
   }
-  return { log, append, select: (from: number, to: number) => tracker.select(message(from, to)) }
+  return {
+    log,
+    tracker,
+    message,
+    append,
+    select: (from: number, to: number) => tracker.select(message(from, to)),
+  }
 }
 
 test('AppendEntries includes only the deduplication records for the entries that it carries', () => {
@@ -66,4 +72,58 @@ test('evicting old deduplication records advances completeFrom', () => {
   const { completeFrom, batches } = select(1, 5_001)
   expect(completeFrom).toBeGreaterThan(1)
   expect([batches[0]?.first.index, batches.length]).toEqual([completeFrom, 5_001 - completeFrom])
+})
+
+test('a message has no records for batches that end before it or begin after it', () => {
+  const { append, select } = open()
+  const [, second] = [append(1, 1, 2), append(1, 3, 3), append(1, 6, 2)]
+  expect([select(3, 6).batches, select(4, 4).batches]).toEqual([[second], []])
+})
+
+test('a resent message does not duplicate its records', () => {
+  const { append, select } = open()
+  append(1, 1, 2)
+  const resent = append(1, 1, 2)
+  expect(select(1, 3).batches).toEqual([resent])
+})
+
+test('a batch is found only by its node and id, and only after the given index', () => {
+  const { append, tracker } = open()
+  const [first, second] = [append(1, 1, 2), append(1, 3, 1)]
+  expect([tracker.find(first, 0), tracker.find(second, 2)]).toEqual([first, second])
+  expect([tracker.find(second, 3), tracker.find({ ...first, node: 'b' }, 0)]).toEqual([null, null])
+})
+
+test('a batch whose record may have been evicted is reported as unknown', () => {
+  const { append, tracker } = open()
+  const [first] = Array.from({ length: 33 }, (_, at) => append(1, at + 1, 1))
+  tracker.trim()
+  expect([tracker.find(first!, 0), tracker.find(first!, 1)]).toEqual(['unknown', null])
+})
+
+test.each([
+  [2, [], 1],
+  [3, [2], 3],
+  [9, [2, 3], 4],
+])('if records are complete from %i, the entries %j are reported', (from, lacking, complete) => {
+  const { append, tracker, message, select } = open()
+  append(1, 1, 4)
+  const entries = tracker.copyFrom({
+    ...message(2, 4),
+    receipts: { completeFrom: from, batches: [] },
+  })
+  expect([entries.map(({ index }) => index), select(2, 4).completeFrom]).toEqual([
+    lacking,
+    complete,
+  ])
+})
+
+test('the records of a message whose entries were rejected are ignored', () => {
+  const { append, tracker, message } = open()
+  const receipt = append(1, 1, 1)
+  const rejected = { ...receipt, id: 7, first: { term: 2, index: 2 } }
+  const entries = [{ index: 2, term: 2, type: 'command', data: text('x') }] as const
+  const receipts = { completeFrom: 9, batches: [rejected] }
+  expect(tracker.copyFrom({ ...message(2, 2), entries, receipts })).toEqual([])
+  expect(tracker.find(rejected, 0)).toBeNull()
 })

@@ -1,9 +1,11 @@
-import { describe, expect, test } from 'vitest'
+import { describe, expect, test, vi } from 'vitest'
+import type { FirstCommands } from '../../src/node/first-commands.ts'
 import { recoverCluster } from '../../src/node/recover-cluster.ts'
 import { Disk } from '../support/disk.ts'
+import { DurableListMachine } from '../support/durable-machine.ts'
 import { commands, text, voters, without } from '../support/messages.ts'
 import { diskWith } from '../support/server.ts'
-import { TestStorage, watchOutcome, World } from '../support/world.ts'
+import { ListMachine, TestStorage, watchOutcome, World } from '../support/world.ts'
 
 const peer = (id: string) => ({ id, address: `at-${id}` })
 
@@ -164,3 +166,60 @@ describe('recoverCluster validation', () => {
     await expect(recover(disk)).rejects.toThrow('a is not a member')
   })
 })
+
+describe('a survivor of a group', () => {
+  test.each([
+    ['gets the new cluster id if its log ends before that entry', [], 7],
+    ['does not get the new cluster id if its log has that entry', [2], undefined],
+  ])('%s', async (_, terms, cluster) => {
+    const disk = diskWith({ term: 2, terms })
+    const { owner } = disk
+    await recover(disk, { newClusterId: 7 })
+    expect(disk.owner).toEqual(cluster === undefined ? owner : { node: 'a', cluster })
+  })
+
+  test('may be a node that its own log has not added yet', async () => {
+    const options = { id: 'x', members: [peer('x')], acceptsNonMember: true }
+    expect((await recover(survivor(), options)).membership.voters).toEqual(['x'])
+  })
+})
+
+test('the survivor votes for itself in the term of the recovery', async () => {
+  const disk = survivor()
+  await recover(disk)
+  expect(disk.hardState).toEqual({ term: 1_000_004, votedFor: 'a', commitIndex: 6 })
+})
+
+test('recoverCluster commits no uncertain entries by default', async () => {
+  const recovering = recoverCluster(new TestStorage(survivor()), { id: 'a', members: [peer('a')] })
+  await expect(recovering).rejects.toThrow('set commitUncertain')
+})
+
+test.each([
+  [{ id: 1 }, 'id must be a string'],
+  [{ members: [{ id: 'a' }] }, 'members[0].address must be a string'],
+  [{ stateMachine: {} }, 'stateMachine.apply must be a function'],
+  [{ firstCommands: [] }, 'firstCommands must be a function'],
+])('recoverCluster rejects the options %j', async (options, message) => {
+  await expect(recover(survivor(), options as never)).rejects.toThrow(message)
+})
+
+test.each([ListMachine, DurableListMachine])(
+  'firstCommands receives the snapshot of a %o',
+  async (Machine) => {
+    await using world = await World.of(['a'], { stateMachine: new Machine() })
+    const { node, storage, machine } = world.at('a')
+    const [meta] = await Promise.all([node.snapshot(), world.settle()])
+    await node.close()
+    const firstCommands = vi.fn<FirstCommands>(async () => [text('x'), text('y')])
+    const { position } = await recover(storage.disk, { stateMachine: machine, firstCommands })
+    const clusterId = storage.disk.owner?.cluster
+    expect(firstCommands.mock.calls[0]?.[0]).toMatchObject(
+      Machine === ListMachine
+        ? { snapshot: { ...meta, clusterId }, stateMachine: undefined, appliedIndex: 0 }
+        : { snapshot: null, stateMachine: machine, appliedIndex: 2 },
+    )
+    expect(storage.disk.hardState.commitIndex).toBe(position.index + 2)
+    expect(storage.disk.entries.map(({ index }) => index)).toEqual([1, 2, 3, 4, 5])
+  },
+)

@@ -185,3 +185,40 @@ test("the leader's status includes snapshot transfer progress", async () => {
     totalBytes: bytes.length,
   })
 })
+
+test('replaceMember replaces a learner with a learner', async () => {
+  await using world = await missingC()
+  const { node } = world.at('a')
+  watchOutcome(node.changeMembership([{ type: 'demote-voter', id: 'c' }]))
+  await world.tick(2)
+  const outcome = watchOutcome(node.replaceMember({ old: 'c', replacement: d }))
+  await world.tick(8)
+  expect(outcome.value()).toMatchObject({ voters: ['a', 'b'], learners: ['d'] })
+})
+
+test.each([
+  ['c', 'c', 'c cannot replace itself'],
+  ['x', 'd', 'x is not a member'],
+  ['c', 'b', 'b is already a voter'],
+])('replaceMember explains why %s cannot be replaced with %s', async (old, id, message) => {
+  await using world = await missingC()
+  const { node } = world.at('a')
+  const outcome = watchOutcome(
+    node.replaceMember({ old, replacement: { id, address: `at-${id}` } }),
+  )
+  await world.settle()
+  expect([String(outcome.error()), node.status().membershipIndex]).toEqual([
+    expect.stringContaining(message),
+    1,
+  ])
+})
+
+test('replaceMember replaces a second member after the first', async () => {
+  await using world = await missingC()
+  const { node } = world.at('a')
+  watchOutcome(node.changeMembership([{ type: 'remove', id: 'c' }]))
+  await world.tick(2)
+  const outcome = watchOutcome(node.replaceMember({ old: 'b', replacement: d }))
+  await world.tick(8)
+  expect(outcome.value()?.voters).toEqual(['a', 'd'])
+})

@@ -1,4 +1,5 @@
 import { expect, test, vi } from 'vitest'
+import { RaftError } from '../../src/errors.ts'
 import { awaitReplay } from '../../src/node/await-replay.ts'
 import type { Entry } from '../../src/types.ts'
 import { text } from '../support/messages.ts'
@@ -115,4 +116,72 @@ test('a replay reads each entry once, however many terms the log has', async () 
   expect(machine.state).toEqual(Array.from({ length: 20 }, (_, term) => `${term}`))
   expect(indexes.length).toBeGreaterThan(40)
   expect(indexes).toEqual([...new Set(indexes)])
+})
+
+test('awaitReplay reports whether the replay has completed, and rejects if it is aborted', async () => {
+  await using world = await replaying()
+  const { node, machine } = world.at('b')
+  const controller = new AbortController()
+  const aborted = watchOutcome(awaitReplay(node, { signal: controller.signal }))
+  // The reason is a RaftError, like the timeouts that awaitReplay ignores.
+  controller.abort(new RaftError('STOPPED', 'enough'))
+  await world.settle()
+  expect(aborted.error()).toBe(controller.signal.reason)
+  machine.applies.open()
+  await world.settle()
+  expect(await awaitReplay(node, {})).toBe(true)
+  await node.close()
+  expect(await awaitReplay(node, {})).toBe(false)
+})
+
+test('a snapshot that is due is taken when the replay ends, without a new entry', async () => {
+  await using world = await withUnsavedCommit()
+  const { node } = await world.restart('b', { snapshotEntries: 2 })
+  expect(node.status().snapshotIndex).toBe(3)
+})
+
+test('readLog returns at most a mebibyte, and its failure does not stop the node', async () => {
+  await using world = await World.of(['a'])
+  const { node, storage } = world.at('a')
+  for (let count = 0; count < 3; count++) watchOutcome(node.propose(new Uint8Array(400_000)))
+  await world.settle()
+  expect((await node.readLog?.(3))?.length).toBe(2)
+  storage.reads.failure = new Error('EIO')
+  await expect(node.readLog?.(3)).rejects.toThrow('EIO')
+  await expect(node.read({ consistency: { atLeast: 0 } })).resolves.toBe(5)
+})
+
+test('closing waits for readLog', async () => {
+  await using world = await World.of(['a'])
+  const { node, storage } = world.at('a')
+  storage.reads.isShut = true
+  watchOutcome(node.readLog!(1))
+  const closing = watchOutcome(node.close())
+  await world.settle()
+  expect(closing.state()).toBe('waiting')
+})
+
+test.each([new Error('EIO'), new RaftError('COMPACTED', 'the entries are missing')])(
+  'a node stops if its replay fails with %s',
+  async (failure) => {
+    await using world = await withUnsavedCommit()
+    const { node, storage } = world.at('b')
+    await node.close()
+    vi.spyOn(storage.disk, 'read').mockImplementation(() => {
+      throw failure
+    })
+    const stopped = watchOutcome((await world.restart('b')).node.stopped)
+    await world.settle()
+    expect(stopped.value()).toBe(failure)
+  },
+)
+
+test('a replay applies batches of at most maxApplyBytes', async () => {
+  await using world = await World.of(['a'])
+  for (let n = 0; n < 5; n++) watchOutcome(world.at('a').node.propose(new Uint8Array(10)))
+  await world.settle()
+  const stateMachine = new ListMachine()
+  const apply = vi.spyOn(stateMachine, 'apply')
+  await world.restart('a', { stateMachine, maxApplyBytes: 25 })
+  expect(Math.max(...apply.mock.calls.map(([commands]) => commands.length))).toBe(2)
 })

@@ -488,3 +488,44 @@ describe('restarts', () => {
     expect(node.status()).toMatchObject({ role: 'follower', term: 0, lastIndex: 0 })
   })
 })
+
+test('snapshot() rejects with UNAVAILABLE before any entry is applied', async () => {
+  await using world = new World()
+  const { node } = await world.start('a')
+  const outcome = watchOutcome(node.snapshot())
+  await world.settle()
+  expect(outcome.error()).toMatchObject({ code: 'UNAVAILABLE' })
+})
+
+test('keepBytes never compacts the log beyond the snapshot', async () => {
+  await using world = await World.of(['a'], { keepBytes: 1 })
+  const { node, storage } = world.at('a')
+  storage.snapshotWrites.isShut = true
+  const outcome = watchOutcome(node.snapshot())
+  await world.settle()
+  await proposeAll(world, 'a', 5)
+  storage.snapshotWrites.open()
+  await world.settle()
+  expect([outcome.value()?.position.index, node.status().firstIndex]).toEqual([2, 3])
+})
+
+test('onSnapshotFailure receives the warnings about failed snapshots', async () => {
+  const failures: string[] = []
+  const stateMachine = Object.assign(new ListMachine(), { snapshot: () => Promise.reject('busy') })
+  const onSnapshotFailure = (message: string) => void failures.push(message)
+  await using world = await World.of(['a'], { stateMachine, onSnapshotFailure, snapshotEntries: 1 })
+  expect([failures, world.at('a').warnings]).toEqual([[expect.stringContaining('busy')], []])
+})
+
+test('no snapshot begins while a command is being applied', async () => {
+  await using world = await World.of(['a'])
+  const { node, machine } = world.at('a')
+  machine.isAsync = machine.applies.isShut = true
+  await proposeAll(world, 'a', 1)
+  const outcome = watchOutcome(node.snapshot())
+  await world.settle()
+  expect(outcome.state()).toBe('waiting')
+  machine.applies.open()
+  await world.settle()
+  expect(outcome.value()?.position.index).toBe(3)
+})

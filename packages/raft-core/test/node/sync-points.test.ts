@@ -449,3 +449,70 @@ describe('a leader with the default keepEntries', () => {
     expect(world.streams).toHaveLength(1)
   })
 })
+
+test('a copy of a database begins only when prepareSnapshot has no more work', async () => {
+  await using world = await startCluster('a')
+  const { node, machine, storage } = world.at('a')
+  const { state } = machine
+  const prepareSnapshot = () =>
+    state.length < 2 ? Promise.resolve().then(() => void state.push('flushed')) : undefined
+  Object.assign(machine, { prepareSnapshot })
+  await Promise.all([node.snapshot(), world.settle()])
+  expect(storage.disk.snapshot?.bytes).toEqual(text('["flushed","flushed"]'))
+})
+
+test('a copy that the state machine fails to produce leaves the previous copy', async () => {
+  await using world = await startCluster('a')
+  const { node, machine, storage } = world.at('a')
+  await Promise.all([node.snapshot(), world.settle()])
+  await write(world, ['x'])
+  Object.assign(machine, { snapshot: () => Promise.reject(new Error('busy')) })
+  await Promise.allSettled([node.snapshot(), world.settle()])
+  expect(storage.disk.snapshot?.bytes).toEqual(text('[]'))
+})
+
+test('a copy does not delay the next sync point, however large it is', async () => {
+  await using world = await startCluster('a')
+  const { node } = world.at('a')
+  watchOutcome(node.reconfigure({ snapshotEntries: 0, snapshotBytes: 10 }))
+  await write(world, ['x'.repeat(500)])
+  await Promise.all([node.snapshot(), world.settle()])
+  await write(world, ['y'.repeat(10)])
+  expect(node.status().snapshotIndex).toBe(4)
+})
+
+test('the sync point after a restore at startup has the cluster id', async () => {
+  await using world = await World.of(['a'], OPTIONS)
+  await write(world, numbers(2))
+  const { storage } = await losePower(world, 'a', emptyDatabase())
+  const { clusterId } = JSON.parse(machineOf(world, 'a').database.syncPoint!)
+  expect(clusterId).toBe(storage.disk.owner?.cluster)
+})
+
+test('the first sync point is saved as soon as the cluster id is applied, and not before', async () => {
+  await using world = new World()
+  for (const id of ['a', 'b'])
+    await world.start(id, { membership: voters('a', 'b'), stateMachine: new SyncedListMachine() })
+  const { database } = machineOf(world, 'a')
+  expect(database.syncPoint).toBeNull()
+  await world.elect('a')
+  expect(JSON.parse(database.syncPoint!)).toMatchObject({
+    position: { index: 2 },
+    clusterId: world.at('a').storage.disk.owner?.cluster,
+  })
+})
+
+test('no sync point is saved while a command is being applied', async () => {
+  await using world = await startCluster('a')
+  const { node, machine } = world.at('a')
+  const { database } = machineOf(world, 'a')
+  await write(world, ['x'])
+  machine.isAsync = machine.applies.isShut = true
+  await write(world, ['y'])
+  watchOutcome(node.reconfigure({ snapshotEntries: 1 }))
+  await world.settle()
+  expect(database.durableIndex).toBe(0)
+  machine.applies.open()
+  await world.settle()
+  expect(database).toMatchObject({ durableIndex: 4, state: ['x', 'y'] })
+})

@@ -1,0 +1,183 @@
+import { describe, expect, test } from 'vitest'
+import type { Environment } from '../../src/environment.ts'
+import { CopyMonitor } from '../../src/node/snapshots/copy-monitor.ts'
+import { LogRetention } from '../../src/node/snapshots/log-retention.ts'
+import { parseRetryAfter, retryAfterError } from '../../src/node/snapshots/retry-after.ts'
+import { SnapshotSchedule } from '../../src/node/snapshots/snapshot-schedule.ts'
+import type { StateReader } from '../../src/node/snapshots/state-reader.ts'
+import { TransferBackoff } from '../../src/node/snapshots/transfer-backoff.ts'
+import { resolveOptions } from '../../src/options.ts'
+
+describe('the snapshot schedule', () => {
+  const GROWTH = {
+    entries: 1,
+    hasChanges: true,
+    bytesApplied: 0,
+    minBytes: 0,
+    factor: 1,
+    hasPeers: true,
+  }
+
+  function open(random = 0.5) {
+    const clock = { nowMs: 500 }
+    const environment = { now: () => clock.nowMs, random: () => random } as Environment
+    const options = { snapshotBytes: 1_000, snapshotAgeMs: 4_000, snapshotEntries: 2_000 }
+    const schedule = new SnapshotSchedule(environment, resolveOptions(options))
+    const isDue = (growth: Partial<typeof GROWTH>) => schedule.isDue({ ...GROWTH, ...growth })
+    return { clock, schedule, isDue }
+  }
+
+  test.each([
+    [0, {}, 0.75],
+    [1, {}, 1.25],
+    [1, { factor: 2 }, 2.5],
+    [1, { factor: 2, hasPeers: false }, 2],
+  ])('with the random value %d and %o, scales size and age by %d', (random, growth, scale) => {
+    const { clock, schedule, isDue } = open(random)
+    schedule.noteTaken(300, 1_000)
+    const isDueAt = (ageMs: number, bytes: number): boolean => {
+      clock.nowMs = 1_000 + ageMs
+      return isDue({ ...growth, bytesApplied: 300 + bytes })
+    }
+    const [ageMs, bytes] = [4_000 * scale, 1_000 * scale]
+    expect([isDueAt(ageMs - 1, bytes - 1), isDueAt(ageMs, 0), isDueAt(0, bytes)]).toEqual([
+      false,
+      true,
+      true,
+    ])
+  })
+
+  test('counts the age once the log has a thousand empty entries', () => {
+    const { clock, isDue } = open()
+    clock.nowMs = 4_500
+    const due = [999, 1_000].map((entries) => isDue({ entries, hasChanges: false }))
+    expect(due).toEqual([false, true])
+  })
+
+  test('doubles the delay after each failure, up to a limit, until a snapshot succeeds', () => {
+    const { clock, schedule } = open()
+    const seconds = Array.from({ length: 8 }, () => schedule.noteFailure() / 1_000)
+    expect(seconds).toEqual([1, 2, 4, 8, 16, 32, 64, 64])
+    schedule.noteRead()
+    expect([schedule.isBackingOff, schedule.noteFailure()]).toEqual([false, 1_000])
+    clock.nowMs += 999
+    expect(schedule.isBackingOff).toBe(true)
+    clock.nowMs += 1
+    expect(schedule.isBackingOff).toBe(false)
+  })
+})
+
+describe('the retry of a snapshot transfer', () => {
+  function open() {
+    const backoff = new TransferBackoff({ electionTicks: 10 })
+    /** Returns the delay in ticks. */
+    function fail({ isStall = false, requestedTicks = 0 } = {}): number {
+      backoff.noteFailure(100, { isStall, requestedTicks })
+      return backoff.retryAtTick - 100
+    }
+    return { backoff, fail }
+  }
+
+  test('is immediate at first, and then backs off up to 16 election timeouts', () => {
+    const { backoff, fail } = open()
+    const delays = Array.from({ length: 9 }, () => fail())
+    expect([delays, backoff.stallTicks]).toEqual([[0, 1, 3, 7, 15, 31, 63, 127, 160], 300])
+  })
+
+  test('is immediate again only if the last attempt made progress', () => {
+    const { backoff, fail } = open()
+    const delays = [5, 5, 4, 6].map((bytes) => {
+      backoff.noteResumed(bytes)
+      return fail()
+    })
+    expect(delays).toEqual([0, 1, 3, 0])
+  })
+
+  test('waits longer after each stall, and tolerates a longer stall', () => {
+    const { backoff, fail } = open()
+    expect(Array.from({ length: 6 }, () => [fail({ isStall: true }), backoff.stallTicks])).toEqual([
+      [10, 600],
+      [20, 1_200],
+      [40, 2_400],
+      [80, 4_800],
+      [160, 9_600],
+      [160, 9_600],
+    ])
+  })
+
+  test('waits as long as the receiver requests, up to 64 election timeouts', () => {
+    const { fail } = open()
+    expect([fail({ requestedTicks: 200 }), fail({ requestedTicks: 9_999 })]).toEqual([200, 640])
+    const failures = [retryAfterError('full', 1_234.5), new Error('cut'), undefined]
+    expect(failures.map(parseRetryAfter)).toEqual([1_235, 0, 0])
+  })
+})
+
+test('the node waits twice as long for a stalled copy after each one that it abandons', () => {
+  const monitor = new CopyMonitor({ electionTicks: 1, tickMs: 100 }, () => {})
+  function ticksUntilAbandoned(canAbandon: boolean): number {
+    let [ticks, isAbandoned] = [0, false]
+    const abandon = () => ((isAbandoned = true), canAbandon)
+    const reader = { tick: () => ++ticks, abandon } as unknown as StateReader
+    for (let tick = 0; tick < 5_000; tick++) if (!isAbandoned) monitor.tick(reader, () => true)
+    return ticks
+  }
+  expect([false, ...Array<boolean>(8).fill(true)].map(ticksUntilAbandoned)).toEqual([
+    60, 60, 120, 240, 480, 960, 1_920, 3_840, 3_840,
+  ])
+})
+
+describe('the log that a leader retains for the receiver of a snapshot', () => {
+  /** Follower c receives a snapshot of 100 bytes at index 10. The log could be compacted up to 90. */
+  function open() {
+    const follower = { id: 'c', matchIndex: 0 }
+    let compactedIndex = 0
+    const raft = {
+      lastIndex: 20,
+      peers: [{ id: 'b', matchIndex: 90 }, follower],
+      compact: (index: number) => ((compactedIndex = index), null),
+    }
+    const applier = { bytesApplied: 1_000 }
+    const options = { snapshotBytes: 50, electionTicks: 3 }
+    const retention = new LogRetention({ raft, applier, options, trace: null } as never)
+    retention.retainFor('c', { position: { index: 10 }, totalBytes: 100 })
+    for (const index of [90, 5]) retention.compactUpTo(index)
+    /** Ticks, and returns how far the log is compacted. */
+    function tick(matchIndex: number, lastIndex: number): number {
+      follower.matchIndex = matchIndex
+      raft.lastIndex = lastIndex
+      retention.tick()
+      return compactedIndex
+    }
+    return { raft, applier, tick }
+  }
+
+  test('is released once a round after the transfer takes less than an election timeout', () => {
+    const { tick } = open()
+    expect([tick(0, 20), tick(10, 20)]).toEqual([10, 10])
+    expect([tick(15, 30), tick(15, 30), tick(20, 30)]).toEqual([15, 15, 20])
+    expect([tick(29, 40), tick(30, 40)]).toEqual([29, 90])
+  })
+
+  test('is released once the follower has the whole log', () => {
+    expect(open().tick(20, 20)).toBe(90)
+  })
+
+  test('is released if it grows by more than twice the snapshot size in one round', () => {
+    const { applier, tick } = open()
+    applier.bytesApplied += 200
+    expect([tick(0, 20), tick(10, 20)]).toEqual([10, 10])
+    applier.bytesApplied += 200
+    expect(tick(10, 20)).toBe(10)
+    applier.bytesApplied += 1
+    expect(tick(10, 20)).toBe(90)
+  })
+
+  test('is released permanently when the node stops leading', () => {
+    const { raft, tick } = open()
+    const peers = raft.peers.splice(0)
+    expect(tick(0, 20)).toBe(90)
+    raft.peers.push(...peers)
+    expect(tick(0, 20)).toBe(90)
+  })
+})
