@@ -166,9 +166,10 @@ test('a watcher can cancel proposals before a former leader forwards them', asyn
   await world.tick(25, ['b', 'c'])
   const { node } = world.at('a')
   const leading = new AbortController()
-  void (async () => {
+  const abortOnStepDown = async () => {
     for await (const { role } of node.watch()) if (role !== 'leader') leading.abort()
-  })()
+  }
+  watchOutcome(abortOnStepDown())
   await world.settle()
   world.heal()
   // The proposals and the new leader's heartbeat reach the node together, as after a pause.
