@@ -8,7 +8,10 @@ import { expect, onTestFinished, test, vi } from 'vitest'
 import { formatTimeline, parseName } from '../src/archive/names.ts'
 import { openArchive } from '../src/archive/open.ts'
 import { type Clock, systemClock } from '../src/base/clock.ts'
-import { verifyBackups } from '../src/index.ts'
+import { openBackup, verifyBackups } from '../src/index.ts'
+import { writeFull } from '../src/run/full.ts'
+import { Journal } from '../src/run/journal.ts'
+import { Ownership } from '../src/run/ownership.ts'
 import { findStartPoint } from '../src/run/start-point.ts'
 import { HistoryError, toWriteSample } from '../src/run/history.ts'
 import { resolveSettings } from '../src/run/options.ts'
@@ -25,6 +28,7 @@ import {
   newRestored,
   newServer,
   saved,
+  shiftableClock,
   untilIdle,
 } from './support.ts'
 
@@ -208,5 +212,29 @@ test.for(['interrupted', 'deleted'] as const)(
     await restored.put(BACKUP_KEYS.status, JSON.stringify({ ...status, timeline: null }))
     await (await newAgent(restored, { to })).logged('backup-timeline')
     expect((await verifyBackups({ from: to })).problems).toEqual(how === 'deleted' ? missing : [])
+  },
+)
+
+test.for([
+  ['correct', 0],
+  ['behind', -80_000],
+] as const)(
+  'a late first upload of a failed agent is no conflict if the next clock is %s',
+  async ([, offsetMs]) => {
+    const shiftClock = shiftableClock()
+    const { client, to, context, startPoint } = await newLeader()
+    const { snapshot, header, last } = startPoint
+    shiftClock(offsetMs)
+    const agent = await newAgent(client, { to })
+    await saved(client)
+    await agent.close()
+    shiftClock(0)
+    await writeFull(context, { ...snapshot!, time: Date.now() }, { ...last, header }, NEVER)
+    const next = await newLeader({ client, to })
+    const journal = new Journal(next.context, next.startPoint, () => {})
+    expect(await new Ownership(next.context, next.key, journal).findConflict(NEVER)).toBeNull()
+    expect((await verifyBackups({ from: to })).problems).toEqual([])
+    await using state = await openBackup({ from: to })
+    expect(state.moment.timeline).toBe(next.status.timeline)
   },
 )

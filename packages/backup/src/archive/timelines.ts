@@ -116,12 +116,21 @@ const TAKEOVER_SKEW_MS = 2_000
  * Whether a cluster kept writing to the timeline after another timeline began. A replaced agent can
  * still upload its last file, dated by its own clock. A running cluster also renews its heartbeat.
  */
-export function isActiveAfter(
+export async function isActiveAfter(
+  { archive, signal }: { readonly archive: Archive; readonly signal: AbortSignal },
   { last, heartbeat }: Pick<Timeline, 'last' | 'heartbeat'>,
   began: number,
-): boolean {
-  if (heartbeat === null) return last.time > began
-  return heartbeat.time > began || last.time > began + TAKEOVER_SKEW_MS
+): Promise<boolean> {
+  if (heartbeat !== null) return heartbeat.time > began || last.time > began + TAKEOVER_SKEW_MS
+  if (last.time <= began) return false
+  // If an agent fails before its first full backup is acknowledged, the next agent may start a new
+  // timeline. The failed agent's uploads can arrive after that, and prove no activity.
+  try {
+    return (await archive.readHeader(last.name, signal)).fullRevision !== 0
+  } catch (error) {
+    if (isUnreadable(error)) return true
+    throw error
+  }
 }
 
 /**

@@ -8,10 +8,16 @@ import type { Reader } from './files.ts'
 const POLL_MS = 500
 
 /** Returns the newest timeline and any older timelines that were still active after it started. */
-export function findConcurrent(timelines: readonly Timeline[]): readonly Timeline[] {
+export async function findConcurrent(
+  reader: Reader,
+  timelines: readonly Timeline[],
+): Promise<readonly Timeline[]> {
   const newest = timelines.at(-1)
   if (newest === undefined) return []
-  return timelines.filter((each) => each === newest || isActiveAfter(each, newest.began))
+  const concurrent: Timeline[] = []
+  for (const each of timelines)
+    if (each === newest || (await isActiveAfter(reader, each, newest.began))) concurrent.push(each)
+  return concurrent
 }
 
 /**
@@ -20,22 +26,27 @@ export function findConcurrent(timelines: readonly Timeline[]): readonly Timelin
  * is still running.
  */
 export async function resolveConcurrent(
-  { archive, signal, progress }: Reader,
+  reader: Reader,
   timelines: readonly Timeline[],
 ): Promise<readonly Timeline[]> {
+  const { archive, signal, progress } = reader
   const { clock } = archive.platform
   const current = [...timelines]
   for (const [at, timeline] of timelines.slice(0, -1).entries()) {
     const polls = Math.ceil(remainingMs(timeline.heartbeat, clock.timeOfDay()) / POLL_MS)
     if (polls === 0) continue
     const count = progress('checking that the previous cluster has stopped', polls)
-    for (let poll = 0; poll < polls && findConcurrent(current).length === 1; poll++) {
+    for (
+      let poll = 0;
+      poll < polls && (await findConcurrent(reader, current)).length === 1;
+      poll++
+    ) {
       await sleepOrThrow(clock, POLL_MS, signal)
       current[at] = { ...timeline, heartbeat: await readHeartbeat(archive, timeline.name, signal) }
       count(1)
     }
   }
-  return findConcurrent(current)
+  return await findConcurrent(reader, current)
 }
 
 export async function describeSharing(

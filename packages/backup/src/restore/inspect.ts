@@ -61,7 +61,7 @@ export async function listBackups(options: SourceOptions): Promise<ArchiveReport
     )
     return {
       timelines,
-      problems: [...problems, ...describeConflict(findConcurrent(listing.timelines))],
+      problems: [...problems, ...describeConflict(await findConcurrent(reader, listing.timelines))],
     }
   })
 }

@@ -147,6 +147,7 @@ export class Ownership {
     for await (const file of archive.listFiles(other, { fromRevision, signal })) last = file
     this.#lastRevisions.set(other, last?.revision ?? 0)
     if (last === undefined) return false
-    return other > this.#timeline || isActiveAfter({ last, heartbeat }, parseTime(this.#timeline))
+    if (other > this.#timeline) return true
+    return await isActiveAfter({ archive, signal }, { last, heartbeat }, parseTime(this.#timeline))
   }
 }

@@ -5,7 +5,7 @@
 import type { BackupStatus } from '@coracle/etcd-protocol'
 import { type Header, type Origin, trackClock } from '../archive/archive.ts'
 import { remainingMs } from '../archive/heartbeat.ts'
-import { type ArchiveFile, formatName, formatTimeline } from '../archive/names.ts'
+import { type ArchiveFile, formatName, formatTimeline, parseTime } from '../archive/names.ts'
 import {
   coveredUntil,
   lastActiveTime,
@@ -254,11 +254,13 @@ async function beginTimeline(
 ): Promise<Position> {
   const { client, archive, now } = context
   // Make the new timeline start after the previous timeline ended, even if this agent's clock is
-  // slightly behind.
-  const ended = before.timeline
-    ? Math.max(lastActiveTime(before.timeline), before.timeline.began)
-    : 0
-  const began = ended - now() < MAX_CLOCK_SKEW_MS ? Math.max(now(), ended + 1) : now()
+  // slightly behind. The timeline in the status counts even if it has no files, because its first
+  // upload may still be in flight.
+  const earlier = [
+    before.timeline ? Math.max(lastActiveTime(before.timeline), before.timeline.began) : 0,
+    before.status.timeline === null ? 0 : parseTime(before.status.timeline),
+  ].filter((time) => time - now() < MAX_CLOCK_SKEW_MS)
+  const began = Math.max(now(), ...earlier.map((time) => time + 1))
   const timeline = formatTimeline(began, archive.platform.randomHex(4))
   const { clusterId } = await fetchPosition(client, signal)
   const lineage = before.status.lineage ?? archive.platform.randomHex(16)
