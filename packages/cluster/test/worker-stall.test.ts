@@ -107,6 +107,19 @@ test('a proposal that waited during a short stall is approved again', async () =
   expect(isWanted()).toBe(false)
 })
 
+test('the main thread learns of a new term before it approves proposals for that term', async () => {
+  const { lifetime, gate, caller, call, isWanted } = proposeThroughGate(1)
+  call.mockImplementationOnce(async () => {
+    await lifetime.sleep(1)
+    caller.isWaiting = false
+    return { unwanted: [], atMs: 0 }
+  })
+  expect(gate.isOpen(2)).toBe(false)
+  await lifetime.sleep(2)
+  expect(call.mock.calls.map(([name]) => name)).toEqual(['statusChanged', 'findUnwanted'])
+  expect(isWanted()).toBe(false)
+})
+
 test('renewal does not call isWanted for a proposal that is waiting for a leader', async () => {
   const { lifetime, call } = proposeThroughGate(0)
   await lifetime.sleep(10_000)

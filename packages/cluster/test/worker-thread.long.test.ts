@@ -360,3 +360,27 @@ test('a leader transfers leadership when its main thread hangs', async () => {
     expect(preferred.health()).toMatchObject({ isReady: true, leader: preferred.node.id })
   })
 })
+
+test('a proposal of a lead() task that was blocked during a leader change is not forwarded', async () => {
+  const [one, two] = await plan(2)
+  const [preferred, other] = await Promise.all([
+    start({ ...one, leaderPriority: 5, requestTimeoutTicks: 80 }),
+    start(two),
+  ])
+  const { node } = preferred
+  const stop = new AbortController()
+  let outcome: unknown
+  const work = async ({ signal }: { readonly signal: AbortSignal }): Promise<void> => {
+    blockUntil(() => node.status().leader === other.node.id)
+    const proposing = node.propose(COMMAND, { signal }).catch((error: unknown) => error)
+    // Give the worker time to forward the proposal before this thread receives its messages.
+    await new Promise((sent) => process.nextTick(sent))
+    const resumeAt = performance.now() + 200
+    blockUntil(() => performance.now() > resumeAt)
+    outcome = await proposing
+    stop.abort()
+  }
+  await preferred.lead(work, { signal: stop.signal })
+  expect(outcome).toMatchObject({ code: 'NOT_LEADER' })
+  expect(await node.propose(COMMAND)).toMatchObject({ result: 1 })
+})

@@ -1,9 +1,11 @@
 import type {
   Applied,
+  Environment,
   MembershipChangeOptions,
   NodeStatus,
   ProposeOptions,
   StartedNode,
+  Term,
 } from '@coracle/raft-core'
 import { checkWaiting, Watchers } from '@coracle/raft-core/internal'
 import { checkBytes } from '@coracle/raft-core/checks'
@@ -17,6 +19,7 @@ import type { StallDetector } from './stall-detector.ts'
 import type { StateMachineHost } from './state-machine-host.ts'
 
 interface Parts<Result> {
+  readonly environment: Environment
   readonly worker: ToWorker
   readonly requests: Requests
   readonly approvals: Approvals
@@ -40,7 +43,13 @@ export function remoteNode<Result>(parts: Parts<Result>): StartedNode<Result> {
     return stalls.isStalled ? { ...known, role: 'follower', leader: null, peers: [] } : known
   }
   const watchers = new Watchers(status())
-  const statusChanged = (): void => watchers.notifyIfChanged(status())
+  /** The latest term to which the watchers have had time to react, for example by aborting a task. */
+  let reportedTerm = status().term
+  const statusChanged = (): void => {
+    const latest = status()
+    watchers.notifyIfChanged(latest)
+    parts.environment.schedule(() => (reportedTerm = latest.term))
+  }
   worker.serve({ statusChanged })
   stalls.onChange = statusChanged
   const stopped = parts.stopped.finally(() => {
@@ -73,7 +82,7 @@ export function remoteNode<Result>(parts: Parts<Result>): StartedNode<Result> {
       return await requests.run(
         'proposals',
         options,
-        () => propose(parts, command, options),
+        () => propose(parts, command, options, reportedTerm),
         command.length,
       )
     },
@@ -108,15 +117,20 @@ export function remoteNode<Result>(parts: Parts<Result>): StartedNode<Result> {
   }
 }
 
+/**
+ * Approves the proposal only for `term`. The shared status may already show a later term, in which a
+ * leader-only task is about to be aborted.
+ */
 function propose<Result>(
   { worker, requests, approvals, machine, status }: Parts<Result>,
   command: Uint8Array,
   options: ProposeOptions,
+  term: Term,
 ): Promise<Applied<Result>> {
   // Defer the `isWanted` callback if there is no leader or the command is too large. Callers use the
   // callback to track whether a command may have been sent: if it never ran, a failed proposal had
   // no effect.
-  const { leader, term } = status.read()
+  const { leader } = status.read()
   const maySend = leader !== null && command.length <= requests.options.maxCommandBytes
   return approvals.run(options, maySend ? term : 0, async (approval) => {
     const proposal = {

@@ -60,7 +60,17 @@ export async function startInWorker<Result>(
   }
   const approvals = new Approvals(worker, heartbeat)
   const stalls = new StallDetector({ settings, lifetime, heartbeat, status, requests })
-  const node = remoteNode({ worker, requests, approvals, stalls, machine, status, stopped })
+  const { environment } = settings
+  const node = remoteNode({
+    environment,
+    worker,
+    requests,
+    approvals,
+    stalls,
+    machine,
+    status,
+    stopped,
+  })
   let isNodeStopped = false
   lifetime.spawn(stopped.then(() => (isNodeStopped = true)))
   const member = remoteMember(node, {

@@ -39,6 +39,8 @@ export class ProposalGate {
   /** A lower bound on the timestamps of all approvals, which avoids a scan for every proposal. */
   #oldestMs = Infinity
   #isChecking = false
+  /** The latest term that a check has reported to the main thread. */
+  #reportedTerm: Term = 0
 
   constructor(node: RaftNode, main: ToMain, context: Context) {
     this.#node = node
@@ -121,6 +123,9 @@ export class ProposalGate {
 
   async #check(expired: readonly Approval[], term: Term): Promise<void> {
     this.#isChecking = true
+    // The main thread may not know the term yet. Let it abort its leader-only tasks first.
+    if (term !== this.#reportedTerm) await this.#main.call('statusChanged', null)
+    this.#reportedTerm = term
     const ids = expired.map(({ id }) => id)
     await this.#renew(ids, { term })
     this.#isChecking = false
