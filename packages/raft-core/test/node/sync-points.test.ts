@@ -202,6 +202,31 @@ describe('a lagging follower', () => {
     expect([storage.writing, storage.disk.snapshot?.bytes.length]).toEqual([1, 0])
   })
 
+  test('keeps a received snapshot that it did not install until the next one is stored', async () => {
+    await using world = await lagBehind()
+    const { node, storage } = world.at('c')
+    const appends = world.sent.filter(({ type, to }) => type === 'append-entries' && to === 'b')
+    // The log catches up while the snapshot is being stored, so the snapshot is not installed.
+    storage.snapshotWrites.isShut = true
+    await world.tick(6)
+    for (const message of appends) await world.deliver({ ...message, to: 'c' })
+    storage.snapshotWrites.open()
+    await world.tick()
+    // Only that snapshot covers the entries that the node now compacts.
+    watchOutcome(node.snapshot())
+    await world.settle()
+    expect(node.status().firstIndex).toBe(13)
+    expect(machineOf(world, 'c')).toMatchObject({ restores: 0, database: { state: [] } })
+    world.isolate('c')
+    await write(world, numbers(10))
+    world.heal()
+    world.stalls = () => true
+    await world.tick(6)
+    expect(storage.writing).toBe(1)
+    await losePower(world, 'c')
+    expect(machineOf(world, 'c').state).toEqual(numbers(10))
+  })
+
   test('causes no copy while it does not respond', async () => {
     await using world = await startCluster('a', 'b', 'c')
     world.isolate('c')
