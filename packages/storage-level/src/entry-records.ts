@@ -17,7 +17,7 @@ export function putEntries(batch: Batch, entries: readonly Entry[]): void {
   let bytes = 0
   for (const [at, entry] of entries.entries()) {
     const more = ENTRY_OVERHEAD_BYTES + entry.data.byteLength
-    if (at > from && bytes + more > RECORD_BYTES) {
+    if (bytes + more > RECORD_BYTES) {
       putRecord(batch, entries.slice(from, at), bytes)
       from = at
       bytes = 0

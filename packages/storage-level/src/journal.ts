@@ -1,7 +1,7 @@
 import { readFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import type { EngineName } from './engine.ts'
-import { startsWrite, nextFragment, fragmentEnd } from './leveldb-log.ts'
+import { startsWrite, fragmentEnd } from './leveldb-log.ts'
 import { readManifest } from './manifest.ts'
 
 const MANIFEST = /^MANIFEST-\d+$/
@@ -55,7 +55,7 @@ async function findUnreadable(paths: readonly string[]): Promise<string | null> 
       const end = fragmentEnd(bytes, at)
       if (end === null) {
         suspect ??= `${path} at byte ${at}`
-        at = nextFragment(bytes, at + 1)
+        at += 1
       } else {
         if (suspect !== null && startsWrite(bytes, at)) return suspect
         at = end

@@ -32,13 +32,6 @@ export function fragmentEnd(bytes: Uint8Array, at: number): number | null {
   return view.getUint32(at, true) === maskedCrc(bytes.subarray(at + 6, end)) ? end : null
 }
 
-/** The start of the next valid fragment, or the end of the file. */
-export function nextFragment(bytes: Uint8Array, from: number): number {
-  for (let at = from; at < bytes.byteLength; at++)
-    if (fitsHeader(at) && fragmentEnd(bytes, at) !== null) return at
-  return bytes.byteLength
-}
-
 /** Yields each reassembled write, stopping at the first invalid fragment. */
 export function* writesIn(bytes: Uint8Array): Generator<Uint8Array> {
   let fragments: Uint8Array[] = []
@@ -46,6 +39,7 @@ export function* writesIn(bytes: Uint8Array): Generator<Uint8Array> {
     const end = fragmentEnd(bytes, at)
     if (end === null) return
     if (startsWrite(bytes, at)) fragments = []
+    // Equivalent mutant: `fitsHeader(at)` to `true`. Padding would add an empty fragment.
     if (fitsHeader(at)) fragments.push(bytes.subarray(at + HEADER_BYTES, end))
     const type = bytes[at + 6]
     if (fitsHeader(at) && (type === FULL || type === LAST)) yield Buffer.concat(fragments)

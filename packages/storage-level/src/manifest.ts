@@ -59,6 +59,7 @@ function* fieldsOf(record: Uint8Array): Generator<readonly [number, number]> {
     }
     return value
   }
+  // Equivalent mutant: `at < record.byteLength` to `at <= record.byteLength`. Tag 0 is unknown.
   while (at < record.byteLength) {
     const tag = number()
     const kinds = FIELDS[tag]

@@ -3,8 +3,9 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { Readable } from 'node:stream'
 import { bootstrapMembership, ORIGIN } from '@coracle/raft-core'
+import { captureWarnings } from '@coracle/tooling-test-support/warnings'
 import { beforeEach, expect, onTestFinished, test } from 'vitest'
-import { levelStorage } from '../src/index.ts'
+import { levelStorage, sharedLevelStorage } from '../src/index.ts'
 
 let location: string
 beforeEach(async () => {
@@ -61,4 +62,35 @@ test('a relative location is unaffected by later changes to the working director
   process.chdir('elsewhere')
   await storage.load()
   expect(await readdir(location)).toEqual(['data', 'elsewhere'])
+})
+
+test.each([undefined, 7, ''])('rejects the location %j', (path) => {
+  expect(() => levelStorage({ location: path as never })).toThrow('location must be the path')
+})
+
+test('rejects a RocksDB module without file locks', () => {
+  class RocksDatabase {
+    syncWal(): void {}
+  }
+  expect(() => levelStorage({ location, rocksdb: { RocksDatabase } })).toThrow('tryFileLock')
+})
+
+test('a shared storage rejects invalid arguments before it opens the directory', async () => {
+  await using disk = sharedLevelStorage({ location })
+  expect(() => disk.group('a', null as never)).toThrow('options must be an object')
+  expect(() => disk.group('a', { createIfMissing: 'no' as never })).toThrow('must be a boolean')
+  await expect(disk.delete('')).rejects.toThrow('name of a group')
+  expect(await readdir(location)).toEqual([])
+})
+
+test('warns only about unknown options', () => {
+  using warnings = captureWarnings(/option/)
+  const known = { location, fsync: true, createIfMissing: true, snapshotFiles: true }
+  sharedLevelStorage(known).group('a', { createIfMissing: true })
+  expect(warnings.messages).toEqual([])
+  sharedLevelStorage({ ...known, cacheSize: 1 } as never).group('a', { quota: 1 } as never)
+  expect(warnings.messages).toEqual([
+    expect.stringContaining('cacheSize'),
+    expect.stringContaining('quota'),
+  ])
 })

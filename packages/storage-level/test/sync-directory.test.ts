@@ -2,9 +2,10 @@
 import fs from 'node:fs'
 import { syncBuiltinESMExports } from 'node:module'
 import { tmpdir } from 'node:os'
-import { join } from 'node:path'
-import { afterEach, expect, test, vi } from 'vitest'
+import { dirname, join } from 'node:path'
+import { afterEach, expect, onTestFinished, test, vi } from 'vitest'
 import { syncDirectory } from '../src/index.ts'
+import { syncPath } from '../src/sync-directory.ts'
 
 afterEach(() => {
   vi.restoreAllMocks()
@@ -37,4 +38,58 @@ test('rejects if the directory does not exist', async () => {
   await expect(syncDirectory(join(tmpdir(), 'coracle', 'nowhere'))).rejects.toMatchObject({
     code: 'ENOENT',
   })
+})
+
+test('closes the directory even if the sync fails', async () => {
+  const close = vi.spyOn(fs, 'close')
+  failFsync('EIO')
+  await expect(syncDirectory(tmpdir())).rejects.toMatchObject({ code: 'EIO' })
+  expect(close).toHaveBeenCalledOnce()
+})
+
+/** Creates `real/data`, and the link `links/data` to it. */
+function createLinkedDirectory(): { readonly root: string; readonly link: string } {
+  const root = fs.mkdtempSync(join(tmpdir(), 'storage-level-'))
+  onTestFinished(() => fs.rmSync(root, { recursive: true }))
+  for (const name of ['real/data', 'links']) fs.mkdirSync(join(root, name), { recursive: true })
+  const link = join(root, 'links/data')
+  fs.symlinkSync(join(root, 'real/data'), link)
+  return { root, link }
+}
+
+/** Collects the inode of each synced directory. The sync of `failing.path` fails. */
+function watchSyncs(failing?: { readonly path: string; readonly code: string }): number[] {
+  const inodes: number[] = []
+  vi.spyOn(fs, 'fsync').mockImplementation((descriptor, done) => {
+    const { ino } = fs.fstatSync(descriptor)
+    inodes.push(ino)
+    const fails = failing !== undefined && ino === fs.statSync(failing.path).ino
+    done(fails ? Object.assign(new Error('fsync'), { code: failing.code }) : null)
+  })
+  syncBuiltinESMExports()
+  return inodes
+}
+
+test('the ancestors of a data directory are synced, on both sides of a symbolic link', async () => {
+  const { root, link } = createLinkedDirectory()
+  const synced = watchSyncs()
+  await syncPath(link)
+  for (const path of [link, join(root, 'links'), join(root, 'real'), root, dirname(root)])
+    expect(synced).toContain(fs.statSync(path).ino)
+})
+
+test.each(['EACCES', 'EROFS', 'ERR_ACCESS_DENIED'])(
+  '%s is ignored for an ancestor, but not for the data directory',
+  async (code) => {
+    const { root, link } = createLinkedDirectory()
+    watchSyncs({ path: root, code })
+    await syncPath(link)
+    await expect(syncPath(root)).rejects.toMatchObject({ code })
+  },
+)
+
+test('an I/O error of an ancestor is propagated', async () => {
+  const { root, link } = createLinkedDirectory()
+  watchSyncs({ path: root, code: 'EIO' })
+  await expect(syncPath(link)).rejects.toMatchObject({ code: 'EIO' })
 })
