@@ -26,8 +26,9 @@ export async function readStoredView(
   const { value: stored } = loaded
   const { lastIndex: index, owner, hardState } = stored
   const installed = stored.snapshot?.position ?? ORIGIN
-  const last =
-    installed.index > index ? installed : { index, term: new LogOutline(stored).termAt(index) ?? 0 }
+  // A log without entries ends at its compaction point.
+  const term = new LogOutline(stored).termAt(index) ?? stored.compacted.term
+  const last = installed.index > index ? installed : { index, term }
   const membership = storedMemberships(stored).at(-1)?.membership
   if (membership === undefined) return { view: known && { ...known, ...last }, log: 'readable' }
   const isCommitted = Math.max(hardState.commitIndex, stored.compacted.index) >= CLUSTER_ID_INDEX

@@ -154,6 +154,16 @@ describe('recover', () => {
     await expect(hosts.at('a').recover('room')).rejects.toThrow('b has a more recent log')
   })
 
+  test('compares the log of a failed replica that has compacted all its entries', async () => {
+    const hosts = await withLaggingMember()
+    const disk = hosts.directory('b').groups.get('room')!.disk!
+    const { term, index } = disk.entries.at(-1)!
+    disk.compact({ term, index })
+    await hosts.start('b', FAILING)
+    hosts.keepPeers('ab')
+    await expect(hosts.at('a').recover('room')).rejects.toThrow('b has a more recent log')
+  })
+
   test('does not count a failed replica towards a majority', async () => {
     const hosts = await withRoom()
     await hosts.stop('bc')
