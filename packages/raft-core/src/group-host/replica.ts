@@ -325,6 +325,7 @@ export class Replica<Group extends HostedGroup> {
 
   async unload(): Promise<void> {
     const raft = this.member?.raft
+    // Equivalent mutant: `raft === undefined` to `false`. `mayUnload` has just found a running node.
     if (raft === undefined) return
     this.transitionAtMs = this.#context.shared.environment.now()
     await this.#run?.unload()

@@ -89,6 +89,7 @@ export class Unloading<Group extends HostedGroup> {
 
   /** Like `hold`, but waits until the replica fits within `maxLoadedGroups`. */
   async admit(name: string, signal: AbortSignal): Promise<Disposable> {
+    // Equivalent mutant: `this.#limit === Infinity` to `false`. Without a limit, no waiter has to wait.
     if (this.#limit === Infinity || this.#hasSlot(name)) return this.hold(name)
     if (this.#waiting.size >= MAX_WAITING) throw this.#noSlotError()
     let waiter!: Waiter

@@ -1,0 +1,211 @@
+import { describe, expect, test } from 'vitest'
+import { RollbackCheck } from '../../src/group-host/rollback-check.ts'
+import { Directory } from './hosts.ts'
+
+/** A process that has only a directory and its rollback check. */
+class Process {
+  readonly id: string
+  directory = new Directory()
+  check!: RollbackCheck
+  #starts = 0
+
+  constructor(id: string) {
+    this.id = id
+    this.directory.groups.set('room', { disk: null, record: null })
+  }
+
+  async start({ allowRollback = false, mayUnload = false } = {}): Promise<this> {
+    const catalog = this.directory.open().catalog!
+    const options = { id: this.id, random: ++this.#starts / 1_000, allowRollback, mayUnload }
+    this.check = new RollbackCheck(catalog, await catalog.load(), options)
+    await this.check.save()
+    return this
+  }
+
+  /** Saves only what the host would. */
+  async restart(options?: Parameters<Process['start']>[0]): Promise<void> {
+    if (this.check.isChanged) await this.check.save()
+    await this.start(options)
+  }
+
+  /** Returns the evidence that the receiver then has of its own rollback. */
+  sendTo({ id, check }: Process): string | undefined {
+    check.check(this.id, this.check.stampFor(id))
+    return check.rollback
+  }
+}
+
+const EVIDENCE = '"b" has seen writes that it lacks'
+const startPair = () => Promise.all([new Process('a').start(), new Process('b').start()])
+
+/** Gives `a` a copy that lacks a write which `b` has seen. */
+async function startRolledBack(allowRollback = false) {
+  const [a, b] = await startPair()
+  a.sendTo(b)
+  await b.check.save()
+  const copy = a.directory.copy()
+  a.directory.writes += 1
+  a.sendTo(b)
+  a.directory = copy
+  await a.start({ allowRollback })
+  return [a, b] as const
+}
+
+describe('a rollback is detected', () => {
+  test('by a witness that has restarted', async () => {
+    const [a, b] = await startRolledBack()
+    await b.restart()
+    expect(b.sendTo(a)).toBe(EVIDENCE)
+  })
+
+  test('although the old copy sends first, and has made more writes', async () => {
+    const [a, b] = await startRolledBack()
+    a.directory.writes += 10
+    a.sendTo(b)
+    expect(b.sendTo(a)).toBe(EVIDENCE)
+  })
+
+  test('although the witness has received a delayed stamp', async () => {
+    const [a, b] = await startPair()
+    const delayed = a.check.stampFor('b')
+    a.directory.writes += 1
+    a.sendTo(b)
+    b.check.check('a', delayed)
+    a.directory.writes -= 1
+    await a.start()
+    expect(b.sendTo(a)).toBe(EVIDENCE)
+  })
+
+  test('if the copy lacks a whole run', async () => {
+    const [a, b] = await startPair()
+    a.sendTo(b)
+    const copy = a.directory.copy()
+    await a.restart()
+    b.sendTo(a)
+    a.sendTo(b)
+    a.directory = copy
+    await a.start()
+    expect(b.sendTo(a)).toBe(EVIDENCE)
+  })
+
+  test('in a directory whose first group was created in this run', async () => {
+    const [a, b] = await startPair()
+    a.directory = new Directory()
+    await a.start()
+    a.directory.writes += 1
+    a.sendTo(b)
+    a.directory = new Directory()
+    await a.start()
+    expect(b.sendTo(a)).toBe(EVIDENCE)
+  })
+
+  test('and remembered with its first evidence, and the witness keeps its mark', async () => {
+    const [a, b] = await startRolledBack()
+    const copy = a.directory.copy()
+    b.sendTo(a)
+    a.sendTo(b)
+    a.check.noteRollback('later evidence')
+    await a.restart()
+    expect(a.check.rollback).toBe(EVIDENCE)
+    a.directory = copy
+    await a.start()
+    expect(b.sendTo(a)).toBe(EVIDENCE)
+  })
+})
+
+test('a start at an empty location does not erase the mark of the right directory', async () => {
+  const [a, b] = await startPair()
+  const right = a.directory
+  a.directory = new Directory()
+  await a.start()
+  a.sendTo(b)
+  a.directory = right
+  await a.start()
+  a.sendTo(b)
+  a.directory = new Directory()
+  await a.start()
+  expect(b.sendTo(a)).toBe(EVIDENCE)
+})
+
+test('an intact directory passes after writes and restarts', async () => {
+  const [a, b] = await startPair()
+  for (let run = 0; run < 3; run++) {
+    a.directory.writes += 1
+    expect([b.sendTo(a), a.sendTo(b), b.sendTo(a)]).toEqual([undefined, undefined, undefined])
+    await a.restart()
+  }
+})
+
+test('a directory without groups can be replaced', async () => {
+  const [a, b] = await startPair()
+  for (let run = 0; run < 2; run++) {
+    a.directory = new Directory()
+    await a.start()
+    expect([a.sendTo(b), b.sendTo(a)]).toEqual([undefined, undefined])
+  }
+})
+
+test('the record keeps its size over many restarts, and an old mark remains valid', async () => {
+  const [a, b] = await startPair()
+  a.sendTo(b)
+  for (let run = 0; run < 100; run++) await a.restart()
+  expect(JSON.parse(a.directory.record!).runs).toHaveLength(64)
+  expect(b.sendTo(a)).toBeUndefined()
+})
+
+test('a stamp without news causes no write', async () => {
+  const [a, b] = await startPair()
+  a.sendTo(b)
+  await b.check.save()
+  a.sendTo(b)
+  b.sendTo(a)
+  a.sendTo(b)
+  expect(b.check.isChanged).toBe(false)
+})
+
+describe('allowRollback', () => {
+  test('awaits a peer until its mark is stored, and that mark then remains accepted', async () => {
+    const [a, b] = await startRolledBack(true)
+    expect([b.sendTo(a), a.check.isSettled('a'), a.check.isSettled('b')]).toEqual([
+      undefined,
+      true,
+      false,
+    ])
+    await a.check.save()
+    b.sendTo(a)
+    expect([a.check.isSettled('b'), a.check.isChanged]).toEqual([true, false])
+    await a.restart()
+    expect([b.sendTo(a), a.check.isSettled('c')]).toEqual([undefined, true])
+  })
+
+  test('stores that a peer without groups has connected', async () => {
+    const [a, b] = await startPair()
+    b.directory = new Directory()
+    await Promise.all([a.start({ allowRollback: true }), b.start()])
+    b.sendTo(a)
+    expect(a.check.isChanged).toBe(true)
+  })
+
+  test('is needed to accept a mark, and clears the stored evidence', async () => {
+    const [a, b] = await startRolledBack()
+    b.sendTo(a)
+    await a.restart({ allowRollback: true })
+    expect(a.check.rollback).toBeUndefined()
+    await a.restart()
+    expect(b.sendTo(a)).toBe(EVIDENCE)
+  })
+})
+
+test('unloaded records stay valid only through consecutive runs that unload', async () => {
+  const a = new Process('a')
+  const runs = [
+    { mayUnload: true },
+    { mayUnload: true },
+    {},
+    { mayUnload: true },
+    { mayUnload: true, allowRollback: true },
+  ]
+  const epochs: unknown[] = []
+  for (const options of runs) epochs.push((await a.start(options)).check.unloadEpoch)
+  expect(epochs.map((epoch) => epoch && epochs.indexOf(epoch))).toEqual([0, 0, undefined, 3, 4])
+})
