@@ -71,7 +71,7 @@ export class TermRuns {
     let run = this.#runOf(index)
     if ((this.#term[run] as Term) <= term) return index
     run = lastUpTo(this.#term, term, run)
-    return run === 0 && (this.#term[0] as Term) > term
+    return (this.#term[0] as Term) > term
       ? (this.#from[0] as LogIndex)
       : (this.#from[run + 1] as LogIndex) - 1
   }

@@ -386,6 +386,15 @@ describe('initial voters', () => {
     expect(a.raft.initialVoters).toEqual(OTHERS)
   })
 
+  test('a node that crashed while installing a snapshot ignores its replaced first entry', () => {
+    const a = server()
+    const membership = voters(...OTHERS)
+    const meta = { position: { term: 2, index: 9 }, membership, membershipIndex: 1 }
+    a.disk.snapshot = { meta, bytes: text('[]') }
+    a.crash()
+    expect([a.raft.initialVoters, a.raft.membership]).toEqual([OTHERS, membership])
+  })
+
   test('a restart restores the initial voters from the log, and keeps a later membership', () => {
     const a = follower()
     replicate(a, [membershipEntry(3, 2, without('c'))])
