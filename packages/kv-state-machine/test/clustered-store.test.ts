@@ -55,6 +55,7 @@ test('the member is closed if the store fails to start', async () => {
 test.each([
   ['cluster must be a function', 'name'],
   ['the result of cluster', async () => {}],
+  ['reconfigure must be a function', async () => ({ node: {} })],
 ])('an invalid cluster option is rejected with "%s"', async (message, cluster) => {
   const options = { stateMachine: kvStateMachine(), cluster }
   await expect(startKvStore(options as never)).rejects.toThrow(message)

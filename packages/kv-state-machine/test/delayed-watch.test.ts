@@ -14,7 +14,7 @@ async function watched() {
   const machine = await open(files, { eventLoop: loop })
   for (let at = 0; at < 40; at++) applyPut(machine, `k${at}`, 'v'.repeat(60))
   await machine.persist(metaAt(1), { signal })
-  const reads: (() => void)[] = []
+  const reads: ((failure?: Promise<never>) => void)[] = []
   files.delay = () => new Promise((resolve) => reads.push(resolve))
   const cooperative = machine.cooperative(loop)
   const stream = machine.watchStream(loop)
@@ -34,6 +34,11 @@ async function watched() {
       files.delay = () => rounds(3)
       for (const complete of reads.splice(0)) complete()
       await rounds(1_000)
+    },
+    failRead: async () => {
+      await until(() => reads.length > 0)
+      reads.shift()!(Promise.reject(new Error('EIO')))
+      await rounds(100)
     },
     completeRead: async () => {
       await until(() => reads.length > 0)
@@ -93,6 +98,17 @@ test('a watcher that is added during a disk read receives its previous values', 
   expect(events).toEqual(['43 other= (was old)'])
 })
 
+test.each([{ prevKv: true }, { startRevision: 42 }])(
+  'a new watcher with %j does not restart a disk read',
+  async (options) => {
+    const { stream, seen, change, completeRead } = await watched()
+    await change('k0')
+    watch(stream, watchRequest('other', '', options))
+    await completeRead()
+    expect(seen).toEqual(['events 42'])
+  },
+)
+
 test('a watcher that replaces the last watcher during a disk read receives only later events', async () => {
   const { machine, stream, seen, change, completeAll } = await watched()
   await change('k0')
@@ -125,6 +141,30 @@ test('delayed events survive a compaction of earlier revisions', async () => {
   expect(events).toEqual([`42 k0= (was ${OLD})`])
 })
 
+test.each(['', 'x'])(
+  'history replay does not overtake delayed events (range end: "%s")',
+  async (rangeEnd) => {
+    const { stream, change, completeAll } = await watched()
+    for (const key of ['w', 'k0', 'w']) await change(key)
+    const { events, batches } = watch(stream, watchRequest('w', rangeEnd, { startRevision: 42 }))
+    await rounds(100)
+    expect(events).toEqual(['42 w='])
+    await completeAll()
+    expect(events).toEqual(['42 w=', '44 w='])
+    expect(batches.map(({ revision }) => revision)).toEqual([42, 44])
+  },
+)
+
+test('history replay does not overtake the first delayed event of the same key', async () => {
+  const { stream, run, change, completeAll } = await watched()
+  await change('w')
+  await run({ type: 'txn', request: txn({ success: [op.put('w'), op.put('k0')] }) })
+  const { events } = watch(stream, watchRequest('w', '', { startRevision: 42 }))
+  await rounds(100)
+  await completeAll()
+  expect(events).toEqual(['42 w=', '43 w='])
+})
+
 test('a progress request is ignored if a watcher starts at a future revision', async () => {
   const { stream, seen, change, ask, completeAll } = await watched()
   watch(stream, watchRequest('other', '', { startRevision: 43 }))
@@ -133,6 +173,41 @@ test('a progress request is ignored if a watcher starts at a future revision', a
   await completeAll()
   await change('k40')
   expect(seen).toEqual(['events 42', 'events 43'])
+})
+
+test('a failed read of a previous value neither loses nor duplicates events', async () => {
+  const { stream, machine, change, failRead, completeAll } = await watched()
+  const slow = machine.watchStream(loop)
+  const [live, paused] = [stream, slow].map((each) => watch(each, watchRequest('w')))
+  const future = watch(stream, watchRequest('w', '', { startRevision: 47 }))
+  const delayed = watch(stream, watchRequest('k0', '', { prevKv: true }))
+  slow.pause()
+  for (const key of ['w', 'w', 'k0', 'w']) await change(key)
+  await failRead()
+  expect(future.watcher.behindFrom).toBeNull()
+  slow.resume()
+  await completeAll()
+  for (const key of ['w', 'w']) await change(key)
+  const all = ['42 w=', '43 w=', '45 w=', '46 w=', '47 w=']
+  expect([live!.events, paused!.events, future.events]).toEqual([all, all, ['47 w=']])
+  expect(delayed.events).toEqual([`44 k0= (was ${OLD})`])
+})
+
+test('only watchers that request previous values can delay events', async () => {
+  const { machine, stream, change } = await watched()
+  stream.close!()
+  const other = machine.watchStream(loop)
+  watch(other, watchRequest('w', '', { prevKv: true }))
+  const { events } = watch(other, watchRequest('k', 'l'))
+  await change('k0')
+  expect(events).toEqual(['42 k0='])
+})
+
+test('the only watcher does not wait for the delayed events of a closed stream', async () => {
+  const { machine, stream, change } = await watched()
+  await change('k0')
+  stream.close!()
+  expect(watch(machine.watchStream(loop), watchRequest('w')).watcher.bookmark).toBe(42)
 })
 
 describe('history replay that waits for the disk', () => {
@@ -158,6 +233,14 @@ describe('history replay that waits for the disk', () => {
     await run({ type: 'compact', request: { revision: 10 } })
     await completeAll()
     expect(received).toMatchObject({ compacted: 10, events: [] })
+  })
+
+  test('is retried if its read fails after a compaction', async () => {
+    const { received, run, failRead, completeAll } = await replaying()
+    await run({ type: 'compact', request: { revision: 2 } })
+    await failRead()
+    await completeAll()
+    expect(received.events).toEqual([`2 k0=${OLD}`])
   })
 
   test('delivers nothing until a paused stream is resumed', async () => {

@@ -43,6 +43,72 @@ test('a watch that is opened directly after a restart delivers only new changes'
   expect((await event).value.pair.text).toBe('new')
 })
 
+test('a member that replays its own removal starts, and reports the removal', async () => {
+  const network = memoryNetwork({ environment: virtualWorld().environment })
+  const membership = bootstrapMembership(['a', 'b'].map((id) => ({ id, address: '' })))
+  const optionsOf = (id: string) => ({ id, membership, transport: network.transport(id) })
+  const a = await start(memoryDisk(), optionsOf('a'))
+  const b = await start(memoryDisk(), optionsOf('b'))
+  for (let count = 0; count < 10; count++) await a.kv.put('key', '')
+  await b.kv.node.changeMembership([{ type: 'remove', id: 'a' }])
+  await a.kv.node.stopped
+  await a.stop()
+  // Commit an entry after the removal, so that the node stops before the replay completes.
+  const storage = a.disk.open()
+  const { hardState, lastIndex } = await storage.load()
+  const commitIndex = lastIndex + 1
+  const data = encodeCommand({ type: 'compact', request: { revision: 2 } })
+  const entries = [{ index: commitIndex, term: hardState.term, type: 'command', data } as const]
+  await storage.append({ reset: null, entries, hardState: { ...hardState, commitIndex } })
+  await storage.close()
+  const { kv } = await start(a.disk, { membership, maxApplyBytes: 1 })
+  expect(await kv.node.stopped).toMatchObject({ code: 'REMOVED' })
+})
+
+test('a start that is aborted during the replay stops the node', async () => {
+  const { kv, disk, stop } = await start()
+  for (let count = 0; count < 10; count++) await kv.put('key', '')
+  await stop()
+  const { environment } = virtualWorld()
+  const abort = new AbortController()
+  const stateMachine = kvStateMachine()
+  const events = () => abort.abort(new Error('cancelled'))
+  stateMachine
+    .watchStream(environment)
+    .watch({ key: new TextEncoder().encode('key') }, { events, compacted() {} })
+  const timers = new Set<unknown>()
+  const every: typeof environment.every = (intervalMs, beat) => {
+    const cancel = environment.every(intervalMs, beat)
+    timers.add(cancel)
+    return () => (timers.delete(cancel), cancel())
+  }
+  const options = { stateMachine, signal: abort.signal, environment: { ...environment, every } }
+  await expect(start(disk, { ...options, maxApplyBytes: 1 })).rejects.toThrow('cancelled')
+  expect(timers.size).toBe(0)
+})
+
+test.each([
+  ['keeps recent history', 119_000, -1],
+  ['compacts old history', 120_000, 3],
+])('a store that restarts within each retention period %s', async (_, elapsedMs, compacted) => {
+  const disk = memoryDisk()
+  const runAt = async (timeMs: number): Promise<number> => {
+    const stateMachine = kvStateMachine()
+    const { kv, stop } = await start(disk, {
+      stateMachine,
+      environment: { ...virtualWorld().environment, timeOfDay: () => 1_000_000 + timeMs },
+      autoCompaction: { mode: 'periodic', retentionMs: 60_000 },
+    })
+    await virtualWorld().clock.sleep(3_000)
+    for (const value of ['1', '2']) await kv.put('key', value)
+    await stop()
+    return stateMachine.compactRevision
+  }
+  // The second run records the time of revision 3.
+  for (let runs = 0; runs < 2; runs++) await runAt(0)
+  expect(await runAt(elapsedMs)).toBe(compacted)
+})
+
 describe('a state machine that another node has used', () => {
   test.each([
     ['in memory', () => kvStateMachine()],
@@ -98,6 +164,15 @@ describe('a command of a later release', () => {
       (error: unknown) => error,
     )
     expect(cause).toMatchObject({ message: expect.stringContaining('upgrade this member') })
+  })
+
+  test('fails the start if it is replayed', async () => {
+    const stateMachine = kvStateMachine({ stopAtUnknownCommand: false })
+    const { kv, disk, stop } = await start(memoryDisk(), { stateMachine })
+    await kv.node.propose(later)
+    await kv.put('key', 'value')
+    await stop()
+    await expect(start(disk, { maxApplyBytes: 1 })).rejects.toThrow('upgrade this member')
   })
 
   test('is skipped if stopAtUnknownCommand is false', async () => {

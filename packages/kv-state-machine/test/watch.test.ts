@@ -100,6 +100,14 @@ describe('watch events', () => {
     expect(late.events).toEqual(['2 a=1', '3 b=1', '4 a=2 (was 1)', '5 -a (was 2)', ...since])
   })
 
+  test('prev_kv is the value before the transaction, even if the key changes twice', () => {
+    const machine = filled()
+    const { stream } = opened(machine)
+    const { events } = watch(stream, watchRequest('b', '', { prevKv: true }))
+    applyTxn(machine, { success: [op.put('b', '2'), op.del('b', '\0')] })
+    expect(events).toEqual(['6 b=2 (was 1)', '6 -b (was 1)'])
+  })
+
   test('events omit prev_kv if the previous revision is compacted', () => {
     for (const options of [{}, { sweepAtOnce: 0, sweepPerCommand: 1 }]) {
       const machine = filled(options)
@@ -251,10 +259,23 @@ describe('history replay', () => {
     expect(served).toBeLessThan(25)
   })
 
+  test.each([
+    ['changes', 45, ''],
+    ['bytes', 1, 'v'.repeat(5_000)],
+  ])('watchers share one budget of %s per event-loop iteration', (_, writes, value) => {
+    const machine = kvStateMachine({ replayPerTurn: 100, replayBatchBytes: 10_000 })
+    for (let count = 0; count < writes; count++) applyPut(machine, 'a', value)
+    const { stream, turns } = opened(machine)
+    const request = watchRequest('a', '', { startRevision: 1 })
+    const all = Array.from({ length: 10 }, () => watch(stream, request))
+    turns.take()
+    expect(all.filter(({ events }) => events.length > 0)).toHaveLength(2)
+  })
+
   describe('of a range that is too busy for index lookups', () => {
     /** Creates a store in which revisions 2 to 31 each write the same 100 keys. */
-    function busy(): KvStateMachine {
-      const machine = kvStateMachine()
+    function busy(options: KvStateMachineOptions = {}): KvStateMachine {
+      const machine = kvStateMachine(options)
       const success = Array.from({ length: 100 }, (_, at) => op.put(`k${at}`))
       for (let count = 0; count < 30; count++) applyTxn(machine, { success })
       return machine
@@ -285,6 +306,28 @@ describe('history replay', () => {
       for (let count = 0; count < 8; count++) turns.take()
       for (const own of sizes) expect(own.reduce((sum, size) => sum + size, 0)).toBe(3_000)
       expect(sizes.flat().filter((size) => size % 100 !== 0)).toEqual([])
+    })
+
+    test('the watcher that is furthest behind gets every second read', () => {
+      const { stream, turns } = opened(busy({ replayPerTurn: 100 }))
+      const all = [10, 10, 10, 2, 10, 10, 10, 10].map((start) => watch(stream, from(start)))
+      // Each watcher spends its first iteration on an index lookup.
+      for (let count = 0; count < all.length + 8; count++) turns.take()
+      expect(all[3]!.batches.length).toBeGreaterThanOrEqual(4)
+      expect(all[0]!.batches.length).toBeGreaterThan(0)
+    })
+
+    test('a watcher that has caught up uses the index when it next falls behind', () => {
+      const machine = busy({ replayPerTurn: 100 })
+      const { stream, turns } = opened(machine)
+      watch(stream, from(2))
+      turns.takeAll()
+      stream.pause()
+      applyPut(machine, 'k0')
+      for (let count = 0; count < 200; count++) applyPut(machine, 'other')
+      stream.resume()
+      turns.take()
+      expect(stream.bookmark).toBe(machine.revision)
     })
 
     test('a paused or cancelled watcher leaves the shared scan', () => {
@@ -323,6 +366,15 @@ describe('history replay', () => {
     expect(all.events).toHaveLength(100)
     expect([a.events.length, b.events.length]).toEqual([50, 50])
     expect(stream.bookmark).toBe(101)
+  })
+
+  test('the limit of 1000 revisions per batch does not limit the events', () => {
+    const machine = kvStateMachine({ replayPerTurn: 100_000 })
+    for (let at = 0; at < 600; at++) applyTxn(machine, { success: [op.put('a'), op.put('b')] })
+    const { stream, turns } = opened(machine)
+    const { batches } = watch(stream, watchRequest('a', 'c', { startRevision: 1 }))
+    turns.takeAll()
+    expect(batches.map(({ events }) => events.length)).toEqual([1_200])
   })
 
   test('a batch of historical events is limited to 1000 revisions and about replayBatchBytes', () => {

@@ -172,7 +172,6 @@ class LeaderExpiry implements LeaseExpiry {
   }
 
   #stopLeading(): void {
-    if (this.#term === null) return
     this.#term = null
     this.#queue.clear()
     this.#schedules.clear()
