@@ -52,6 +52,7 @@ function* fieldsOf(record: Uint8Array): Generator<readonly [number, number]> {
   let at = 0
   const number = (): number => {
     let value = 0
+    // Equivalent mutant: `at < record.byteLength` to `at <= record.byteLength`. A missing byte adds 0.
     for (let unit = 1; at < record.byteLength; unit *= 128) {
       const byte = record[at++] ?? 0
       value += (byte & 127) * unit

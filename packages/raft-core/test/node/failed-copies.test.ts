@@ -235,6 +235,28 @@ describe('a stalled copy', () => {
     expect(await isAbandoned({ snapshot: () => hang() }, options, sizes)).toBe(expected)
   })
 
+  test('doubles the next timeout only once, however long its cleanup takes', async () => {
+    await using world = new World()
+    const stateMachine = Object.assign(new ListMachine(), { snapshot: () => hang() })
+    const { node, storage } = await world.start('a', { ...OPTIONS, stateMachine })
+    const cleanup = Object.assign(new Gate(), { isShut: true })
+    storage.dropUnfinished = () => cleanup.pass()
+    watchOutcome(node.snapshot())
+    await world.settle()
+    await write(world, 4)
+    await world.tick(250)
+    cleanup.open()
+    await world.settle()
+
+    const next = watchOutcome(node.snapshot())
+    await world.settle()
+    await write(world, 4)
+    await world.tick(239)
+    expect(next.state()).toBe('waiting')
+    await world.tick(2)
+    expect(next.error()).toMatchObject({ code: 'UNAVAILABLE' })
+  })
+
   test('of the live state is not abandoned while no command is waiting', async () => {
     expect(await isAbandoned({ snapshot: hang }, {}, [])).toBe(false)
   })

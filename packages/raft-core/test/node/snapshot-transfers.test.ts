@@ -92,6 +92,13 @@ describe('the receiver of a snapshot', () => {
     expect([queued.state(), open.mock.calls]).toEqual(['done', []])
   })
 
+  test('rejects further transfers while several are waiting for the disk', async () => {
+    await using world = await startFollower()
+    world.at('a').storage.snapshotWrites.isShut = true
+    for (let attempt = 0; attempt < 4; attempt++) await offer(world, sends())
+    expect(String((await offer(world, sends())).error())).toContain('still being stored')
+  })
+
   test('keeps its state if it catches up from the log during the transfer', async () => {
     await using world = await startFollower()
     const { storage, machine } = world.at('a')

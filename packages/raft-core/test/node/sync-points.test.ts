@@ -51,9 +51,11 @@ test('the log is not compacted, and no command is applied, while a sync is pendi
   await using world = await startCluster('a')
   machineOf(world, 'a').syncs.isShut = true
   await write(world, numbers(8))
-  expect(world.at('a').node.status()).toMatchObject({ firstIndex: 1, appliedIndex: 6 })
+  const during = world.at('a').node.status()
+  // Open the gate before asserting, because the node cannot close during a sync.
   machineOf(world, 'a').syncs.open()
   await world.settle()
+  expect(during).toMatchObject({ firstIndex: 1, appliedIndex: 6 })
   expect(machineOf(world, 'a').state).toEqual(numbers(8))
 })
 
@@ -434,21 +436,26 @@ describe('data that is older than its sync point', () => {
 })
 
 describe('a leader with the default keepEntries', () => {
-  async function missWrites(keepBytes: number, firstLeader = 'a'): Promise<World> {
+  async function writeMany(world: World, id: string, count: number): Promise<void> {
+    for (let written = 0; written < count; written += 2_000) {
+      for (let n = 0; n < 2_000; n++) watchOutcome(world.at(id).node.propose(text('x')))
+      await world.settle()
+    }
+  }
+
+  async function missWrites(keepBytes: number, firstLeader = 'a', earlier = 0): Promise<World> {
     const world = new World()
     const options = { membership: voters('a', 'b', 'c'), snapshotBytes: 1_000, keepBytes }
     for (const id of ['a', 'b', 'c'])
       await world.start(id, { ...options, stateMachine: new SyncedListMachine() })
     await world.elect(firstLeader)
+    await writeMany(world, firstLeader, earlier)
     world.isolate('c')
     await world.elect('a')
-    for (let round = 0; round < 4; round++) {
-      for (let n = 0; n < 2_000; n++) watchOutcome(world.at('a').node.propose(text('x')))
-      await world.settle()
-    }
+    await writeMany(world, 'a', 8_000)
     world.heal()
     await world.tick(6)
-    expect(machineOf(world, 'c').state).toHaveLength(8_000)
+    expect(machineOf(world, 'c').state).toHaveLength(earlier + 8_000)
     return world
   }
 
@@ -468,6 +475,11 @@ describe('a leader with the default keepEntries', () => {
       expect(world.streams).toHaveLength(transfers)
     },
   )
+
+  test('retains entries for a former leader even if the log was compacted before', async () => {
+    await using world = await missWrites(20_000, 'c', 8_000)
+    expect(world.streams).toEqual([])
+  })
 
   test('retains at most keepBytes of them', async () => {
     await using world = await missWrites(7_000)
