@@ -238,7 +238,7 @@ export class Moves<Group extends HostedGroup> {
     // Release 0.8 keeps a replica whose addition was overwritten. It can be added again.
     const [own, theirs] = [this.#replicas.get(name)?.view, liveView(report)]
     const isSame = own && theirs && isSameGroup(theirs, own) && report?.isRolledBack !== true
-    const isReusable = isSame === true && (report?.generation ?? -1) >= lowest
+    const isReusable = isSame === true && report !== null && report.generation >= lowest
     if (report !== null && report.state !== 'gone' && !isReusable)
       refuse(`${process} has another replica or group of this name: check its status`)
     const generation =

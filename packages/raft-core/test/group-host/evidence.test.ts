@@ -465,6 +465,17 @@ describe('allowRollback', () => {
     }
   })
 
+  test('rebuilds a group that has never had a leader, and gives it a cluster id', async () => {
+    const hosts = new Hosts(ABC)
+    await (await hosts.start('a')).create('room', ABC)
+    await hosts.stop('a')
+    for (const id of ABC) await hosts.start(id, { allowRollback: true })
+    await until(() => hosts.at('a').status().rollback?.groups.length === 0)
+    await hosts.write('a', 'room', 'first')
+    expect(await hosts.read('c', 'room')).toEqual(['first'])
+    expect(hosts.directory('a').groups.get('room')!.record).toMatch(/"cluster":\d+/)
+  })
+
   test('on one process replaces its replica from the majority', async () => {
     const hosts = await withRoom()
     const copy = hosts.directory('c').copy()

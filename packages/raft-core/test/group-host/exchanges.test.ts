@@ -1,5 +1,6 @@
 /** Tests how one host acts on the reports and replies of scripted peers. */
 import { describe, expect, test } from 'vitest'
+import { decodeMembership } from '../../src/codec/records.ts'
 import { stream } from '../../src/conformance/applying.ts'
 import { collect } from '../../src/conformance/check.ts'
 import { initialIdentity } from '../../src/group-host/identity.ts'
@@ -159,6 +160,15 @@ describe('a host reports', () => {
     const [stored, polls] = [hosts.directory('a').groups.get('room'), b.received.length]
     await until(() => b.received.length > polls)
     expect(hosts.directory('a').groups.get('room')).toBe(stored)
+  })
+
+  test('less and less often while another member has no leader either', async () => {
+    const { b, c, own } = await startMember()
+    b.report = running(own)
+    await pass(15_000)
+    const before = c.received.length
+    await pass(15_000)
+    expect(c.received.length - before).toBe(1)
   })
 
   test('the positions of its replicas', async () => {
@@ -813,6 +823,7 @@ describe('an old copy', () => {
     await hosts.start('a', { ...ROLLBACK, ...FAILING })
     await pass(1_500)
     expect((await b.tell()).identity).toMatchObject({ voters: ['a'], replicas: ABC })
+    expect(decodeMembership(disk.entries.at(-1)!.data).removed).toEqual(peersOf('bc'))
   })
 
   test('asks the leader for a new replica until the move has an outcome', async () => {

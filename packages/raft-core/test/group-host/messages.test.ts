@@ -74,6 +74,33 @@ test.each([
   expect(a.status()).toMatchObject({ groups: 1, unloaded })
 })
 
+test.each([
+  ['starts for a peer that is waiting for it', Kind.hello, ['busy', 'room']],
+  ['stays queued after an inquiry', Kind.inquire, ['busy']],
+])('while the background slots are full, a replica %s', async (_, kind, expected) => {
+  const hosts = new Hosts(['a', 'b'])
+  const b = new ScriptedPeer(hosts, 'b')
+  await b.started
+  const started: string[] = []
+  const a = await hosts.start('a', {
+    unloadAfterMs: 1_000,
+    maxPacedGroups: 1,
+    async start(options, name) {
+      started.push(name)
+      // A slow start occupies the only background slot.
+      if (name === 'busy') await pass(500)
+      return await startRoom(options, name)
+    },
+  })
+  for (const name of ['busy', 'room']) await a.create(name, ['a'])
+  await until(() => a.status().unloaded === 2)
+  started.length = 0
+  await b.send(Kind.inquire, 0, 'busy')
+  await b.send(kind)
+  await pass(100)
+  expect(started).toEqual(expected)
+})
+
 describe('a process without a host', () => {
   async function startMixed() {
     const hosts = new Hosts(['a', 'b'])

@@ -50,10 +50,10 @@ export class ScriptedPeer {
     onTestFinished(() => network.close())
   }
 
-  /** Sends a Raft message or another record to a replica of `room`, and waits until it is handled. */
-  async send(what: Message | Kind, generation = 0): Promise<void> {
+  /** Sends a Raft message or another record to a replica, and waits until it is handled. */
+  async send(what: Message | Kind, generation = 0, name = 'room'): Promise<void> {
     const [kind, body] = typeof what === 'number' ? [what] : [Kind.message, what]
-    this.#send(encodeRecord(kind, 'room', body, { from: 0, to: generation }))
+    this.#send(encodeRecord(kind, name, body, { from: 0, to: generation }))
     await pass(10)
   }
 

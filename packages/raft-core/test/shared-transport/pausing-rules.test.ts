@@ -586,6 +586,12 @@ describe('a paused leader', () => {
     }
   })
 
+  test('starts no timer if no work will become due', async () => {
+    const member = await start('a')
+    const before = member.clock.countTimers()
+    expect(pauseLeader(member).clock.countTimers()).toBe(before)
+  })
+
   test('wakes when its next work is due', async () => {
     const member = await start('a')
     member.node.ticksUntilWork = 3
