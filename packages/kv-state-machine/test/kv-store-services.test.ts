@@ -551,6 +551,14 @@ test('a full store accepts writes again after all keys were deleted in one revis
   await expect(putAll(kv, keys)).rejects.toMatchObject({ code: 'NO_SPACE' })
 })
 
+test('a member does not reuse the ID of a lease that another member has revoked', async () => {
+  const { kv, leader } = await startCluster()
+  const revoked = await leader.kv.leases.grant(60)
+  await leader.kv.leases.revoke(revoked)
+  await kv.leases.grant(60)
+  await expect(leader.kv.leases.renew(revoked)).rejects.toMatchObject({ code: 'LEASE_NOT_FOUND' })
+})
+
 test('the quota counts the larger branch of a transaction, and no reads or deletes', async () => {
   const { kv } = await startCluster({ quotaBackendBytes: 150_000 })
   const [a, b] = ['a', 'b'].map((put) => ({ put, value: new Uint8Array(100_000) }))
