@@ -104,7 +104,10 @@ export function findObstacle(self: NodeId, own: View, poll: Poll): string | null
   if (others.length > 0 && isQuorum(own, isAmong(running)))
     return 'a majority of its voters respond. Remove the lost ones with move instead'
   // Failed replicas may start at any time, and would commit writes that the recovery then discards.
-  if (others.some(({ view }) => isQuorum(view, isAmong(others))))
+  // A replica gets no vote from one with a more recent log (§5.4.1).
+  const canWin = ({ view }: Survivor): boolean =>
+    isQuorum(view, isAmong(others.filter((voter) => !isAhead(voter.view, view))))
+  if (others.some(canWin))
     return `${others.map(({ process }) => process).join(' and ')} can form a majority. Repair their replicas, or remove them from peers`
   return null
 }

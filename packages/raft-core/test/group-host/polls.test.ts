@@ -379,6 +379,13 @@ describe('a recovery', () => {
     ['ended replicas', { b: gone(), c: NONE }],
     ['another group', { b: stopped(OTHER), c: running(OTHER) }],
     ['old copies', { b: COPY, c: COPY }],
+    [
+      'a majority in the outdated membership of a replica that cannot win an election',
+      {
+        b: stopped(view('a c', { outgoing: ['b'] }), { log: 'readable' }),
+        c: stopped(view('b', { learners: ['a', 'c'], index: 4 }), { log: 'readable' }),
+      },
+    ],
     ['a corrupt log', { b: failed, c: stopped(G, { log: 'corrupt' }) }],
     ['a replica that is not a voter', { b: running(G, {}, { generation: 1 }) }],
   ])('is not prevented by %s', (_, reports) => {
