@@ -276,13 +276,15 @@ export class Replica<Group extends HostedGroup> {
   }
 
   /** Covers a lost event, after which a replica without a leader would wait for this one. */
-  wakeIfNeeded({ replica, state }: Report): void {
+  wakeIfNeeded({ replica, state, unloadedIn }: Report): void {
     const leader = this.member?.raft.leader
-    if (replica?.leader === null && (leader === null || leader === this.id))
-      this.#run?.transport.pausing?.wakeSoon()
+    const pausing = this.#run?.transport.pausing
+    if (replica?.leader === null && (leader === null || leader === this.id)) pausing?.wakeSoon()
     // An unloaded member may have missed every message of this replica's campaign.
-    else if (leader === null && replica === null && state === 'live')
-      this.#run?.transport.pausing?.checkMembers(false)
+    else if (leader === null && replica === null && state === 'live') {
+      if (unloadedIn !== undefined) pausing?.forgetDeferrals()
+      pausing?.checkMembers(false)
+    }
   }
 
   /** Starts a stored replica, or completes an interrupted deletion, unless a retry is scheduled. */

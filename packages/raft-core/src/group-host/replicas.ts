@@ -359,7 +359,8 @@ export class Replicas<Group extends HostedGroup> {
   }
 
   #warnOfObstacle({ name, isLive }: Replica<Group>): void {
-    if (this.#warned.has(name)) return
+    // A concurrent `create` on this process may still withdraw its replica.
+    if (this.#warned.has(name) || this.#claims.has(name)) return
     this.#warned.add(name)
     const obstacle = isLive
       ? 'it has a replica of another group of this name. If that group is obsolete, delete it here'

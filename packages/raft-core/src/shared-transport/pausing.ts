@@ -178,6 +178,11 @@ export class Pausing implements ActivityListener {
       this.#parts.send(route, Kind.inquire)
   }
 
+  /** A member that has deferred its start may since have started and been unloaded, unnoticed. */
+  forgetDeferrals(): void {
+    for (const route of this.#parts.routes.values()) route.deferredAt = null
+  }
+
   /** Applies rules 3 and 4. `isUrgent` is true if another member is awake, and waits for this one. */
   checkMembers(isUrgent: boolean): void {
     if (!this.isPaused) return

@@ -8,6 +8,7 @@ import type { Report } from '../../src/group-host/reports.ts'
 import type { MoveReply } from '../../src/group-host/requests.ts'
 import type { View } from '../../src/group-host/view.ts'
 import { bootstrapMembership, RaftError } from '../../src/index.ts'
+import { Kind } from '../../src/shared-transport/records.ts'
 import { pass, until, virtualTime } from '../shared-transport/network.ts'
 import { membershipEntry, text } from '../support/messages.ts'
 import { ListMachine } from '../support/world.ts'
@@ -858,4 +859,36 @@ describe('an old copy', () => {
     expect(await a.describe('room')).toMatchObject({ members: ['a'], learners: ['b'] })
     expect((await b.tell()).replica?.identity.ancestors).toHaveLength(2)
   })
+})
+
+test.each([
+  ['campaigns again', 'have been unloaded', 1, 0],
+  ['stays paused', 'have not started yet', undefined, 1],
+])(
+  'a replica %s if the members that deferred their start %s',
+  async (_, __, unloadedIn, paused) => {
+    const { a, b, c, own } = await startMember()
+    for (const peer of [b, c]) {
+      peer.report = stopped(own)
+      await peer.send(Kind.absent)
+      await peer.send(Kind.deferred)
+    }
+    await until(() => a.status().paused === 1)
+    await b.tell(stopped(own, { unloadedIn }))
+    await pass(200)
+    expect(a.status().paused).toBe(paused)
+  },
+)
+
+test('a process warns that it cannot join only after its own create has ended', async () => {
+  const { hosts, a, b, c } = await startScripted()
+  b.report = ({ state }) => (state === 'live' ? new Promise(() => {}) : NONE)
+  const creating = Promise.allSettled([a.create('room', ['a', 'b'])])
+  await until(() => a.list().includes('room'))
+  const invitation = running(view('a c'))
+  await c.tell(invitation)
+  expect(hosts.warnings.join()).not.toContain('cannot join')
+  await creating
+  await c.tell(invitation)
+  expect(hosts.warnings.join()).toContain('cannot join')
 })

@@ -15,7 +15,7 @@ export type Options = Partial<GroupHostOptions<Room>>
 /** Speaks the protocol between hosts to the host `a`, with replies that the test chooses. */
 export class ScriptedPeer {
   /** The reply to the next exchanges. Null counts as no reply. */
-  report: Report | null | ((theirs: Report) => Report | null) = NONE
+  report: Report | null | ((theirs: Report) => Report | null | Promise<Report>) = NONE
   onMove: (request: MoveRequest) => MoveReply = () => 'done'
   readonly received: Report[] = []
   readonly moves: MoveRequest[] = []
