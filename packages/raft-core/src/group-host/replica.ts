@@ -275,14 +275,18 @@ export class Replica<Group extends HostedGroup> {
     this.#context.onRun(this.name, true)
   }
 
-  /** Covers a lost event, after which a replica without a leader would wait for this one. */
-  wakeIfNeeded({ replica, state, unloadedIn }: Report): void {
+  /**
+   * Covers a lost event, after which a replica without a leader would wait for this one. `process` is
+   * set if the report answers a poll.
+   */
+  wakeIfNeeded({ replica, state, unloadedIn, generation }: Report, process?: NodeId): void {
     const leader = this.member?.raft.leader
     const pausing = this.#run?.transport.pausing
     if (replica?.leader === null && (leader === null || leader === this.id)) pausing?.wakeSoon()
     // An unloaded member may have missed every message of this replica's campaign.
     else if (leader === null && replica === null && state === 'live') {
-      if (unloadedIn !== undefined) pausing?.forgetDeferrals()
+      if (process !== undefined && unloadedIn !== undefined)
+        pausing?.forgetDeferral(formatReplicaId(process, generation))
       pausing?.checkMembers(false)
     }
   }

@@ -248,7 +248,7 @@ export class Replicas<Group extends HostedGroup> {
     const { isPassive } = options
     const own = { ...this.reportOn(name), isPassive }
     const report = await this.#requests.call(process, 'exchange', [name, own], options)
-    if (report !== null) await this.accept(name, { ...report, isPassive })
+    if (report !== null) await this.accept(name, { ...report, isPassive }, process)
     return report
   }
 
@@ -280,13 +280,13 @@ export class Replicas<Group extends HostedGroup> {
   }
 
   /** Deletes or creates the replica if another process's report requires that. */
-  async accept(name: string, report: Report): Promise<void> {
+  async accept(name: string, report: Report, process?: NodeId): Promise<void> {
     // A restore takes long, and the sender must learn in the meantime that the name is in use.
     if (this.#recordOf(name).state === 'importing') return
     if (!this.#mayStayUnloaded(name, report)) await this.#awaitStart(name)
     const isCreated = await this.change(name, async (replica) => {
       await this.#applyNews(replica, report)
-      replica.wakeIfNeeded(report)
+      replica.wakeIfNeeded(report, process)
       // The sender cannot join, so this replica's creation may need a repair.
       replica.hasNews ||= isBlank(replica.state) && hasEnded(report, replica.record.generation)
       // An old copy waits for a leader, which the sender may elect and unload again before the next poll.
@@ -359,7 +359,7 @@ export class Replicas<Group extends HostedGroup> {
   }
 
   #warnOfObstacle({ name, isLive }: Replica<Group>): void {
-    // A concurrent `create` on this process may still withdraw its replica.
+    // A call in progress on this process, such as `create`, may still replace its replica.
     if (this.#warned.has(name) || this.#claims.has(name)) return
     this.#warned.add(name)
     const obstacle = isLive

@@ -179,8 +179,9 @@ export class Pausing implements ActivityListener {
   }
 
   /** A member that has deferred its start may since have started and been unloaded, unnoticed. */
-  forgetDeferrals(): void {
-    for (const route of this.#parts.routes.values()) route.deferredAt = null
+  forgetDeferral(member: NodeId): void {
+    const route = this.#parts.routes.get(member)
+    if (route !== undefined) route.deferredAt = null
   }
 
   /** Applies rules 3 and 4. `isUrgent` is true if another member is awake, and waits for this one. */

@@ -862,23 +862,22 @@ describe('an old copy', () => {
 })
 
 test.each([
-  ['campaigns again', 'have been unloaded', 1, 0],
-  ['stays paused', 'have not started yet', undefined, 1],
-])(
-  'a replica %s if the members that deferred their start %s',
-  async (_, __, unloadedIn, paused) => {
-    const { a, b, c, own } = await startMember()
-    for (const peer of [b, c]) {
-      peer.report = stopped(own)
-      await peer.send(Kind.absent)
-      await peer.send(Kind.deferred)
-    }
-    await until(() => a.status().paused === 1)
-    await b.tell(stopped(own, { unloadedIn }))
-    await pass(200)
-    expect(a.status().paused).toBe(paused)
-  },
-)
+  ['campaigns again', 'has been unloaded', 1],
+  ['stays paused', 'has not started yet', undefined],
+])('a replica %s if a member that deferred its start %s', async (outcome, _, unloadedIn) => {
+  const { a, b, c, own } = await startMember()
+  for (const peer of [b, c]) {
+    peer.report = stopped(own)
+    await peer.send(Kind.absent)
+    await peer.send(Kind.deferred)
+  }
+  await until(() => a.status().paused === 1)
+  b.report = stopped(own, { unloadedIn })
+  const polls = b.received.length
+  await until(() => b.received.length > polls)
+  await pass(200)
+  expect(a.status().paused).toBe(outcome === 'stays paused' ? 1 : 0)
+})
 
 test('a process warns that it cannot join only after its own create has ended', async () => {
   const { hosts, a, b, c } = await startScripted()
