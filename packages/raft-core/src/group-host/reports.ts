@@ -7,7 +7,7 @@ import { formatReplicaId } from '../shared-transport/replica-id.ts'
 import type { NodeId, Peer, Position, Term } from '../types.ts'
 import { isSameGroup, isSuperseded } from './identity.ts'
 import { asDeleted, asRemoved, type GroupRecord, isDeletedIn, withTombstone } from './records.ts'
-import { generationAmong, isAhead, type View } from './view.ts'
+import { generationAmong, isAhead, membersOf, type View } from './view.ts'
 
 /** The state of a replica's node. */
 export interface ReplicaState {
@@ -108,7 +108,13 @@ export function findNews(
   const addedTerm = Math.max(view?.term ?? Infinity, record.joinedTerm ?? 0)
   const isOrphan =
     !replica.identity.replicas.includes(self) && (replica.commitTerm ?? 0) > addedTerm
-  if (isOrphan || replica.removed.includes(self)) return asRemoved(record, replica.identity)
+  // A rebuild can recover a removed replica. A member that is catching up still has the earlier removal.
+  const isMemberAgain =
+    view !== undefined &&
+    membersOf(view).includes(self) &&
+    isAhead(view, { ...replica.identity, ...replica.last })
+  if (isOrphan || (replica.removed.includes(self) && !isMemberAgain))
+    return asRemoved(record, replica.identity)
   return view === undefined ? null : findDetails(record, view, replica.identity)
 }
 

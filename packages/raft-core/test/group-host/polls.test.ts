@@ -50,6 +50,7 @@ describe('a report', () => {
     ['a member of the same group', running(G), running(LATER)],
     ['a removal from another group', running(G), running(OTHER, { removed: ['a'] })],
     ['the removal of another generation', running(G), running(G, { removed: ['a~1'] })],
+    ['a removal that a recovery has undone', running(LATER), running(G, { removed: ['a'] })],
     ['a removal, after the replica has ended', gone(), running(G, { removed: ['a'] })],
     ['a confirmed deletion of another group', running(G), deleted(OTHER)],
     ['the deletion of a later generation', running(G), deleted({ ...OTHER, replicas: ['a~1'] })],
