@@ -33,7 +33,7 @@ test('README.md lists every error code', async () => {
   for (const code of codes) expect(readme).toContain(`\`${code}\``)
 })
 
-test('the docs list every file in the protocol, node, groups and transport directories', async () => {
+test('the docs list every file in the protocol, node, shared-transport and transport directories', async () => {
   const page =
     (await textOf('../../apps/docs/internals/architecture.md')) + (await textOf('src/README.md'))
   const files = Object.keys(

@@ -137,7 +137,7 @@ export class Pausing implements ActivityListener {
     if (leader === from || !this.#agreements.areSufficient()) this.#wakeFor(route)
   }
 
-  /** The host may have left the first election to a member that cannot win it (host/run.ts). */
+  /** The host may have left the first election to a member that cannot win it (group-host/run.ts). */
   #replaceCandidate({ lastLog }: PreVote): void {
     const { member, isHosted } = this.#parts
     if (
@@ -178,7 +178,7 @@ export class Pausing implements ActivityListener {
       this.#parts.send(route, Kind.inquire)
   }
 
-  /** A member that has deferred its start may since have started and been unloaded, unnoticed. */
+  /** Called for an unloaded member, whose start this node may have missed during a partition. */
   forgetDeferral(member: NodeId): void {
     const route = this.#parts.routes.get(member)
     if (route !== undefined) route.deferredAt = null

@@ -61,7 +61,7 @@ export interface Trailer {
   readonly session: number
   /** The number of `wake` records in this session so far. */
   readonly wakes: number
-  /** Empty unless the sender is a group host (host/rollback-check.ts). */
+  /** Empty unless the sender is a group host (group-host/rollback-check.ts). */
   readonly stamp: Uint8Array
 }
 
