@@ -1,9 +1,9 @@
 import { LogOutline } from '../contracts/log-outline.ts'
 import { StorageError } from '../contracts/storage-error.ts'
-import type { Storage } from '../contracts/storage.ts'
+import type { Storage, Stored } from '../contracts/storage.ts'
 import { storedMemberships } from '../node/initial-membership.ts'
 import { CLUSTER_ID_INDEX } from '../protocol/cluster-id.ts'
-import { type NodeId, ORIGIN } from '../types.ts'
+import type { Membership, NodeId, Position } from '../types.ts'
 import type { Report } from './reports.ts'
 import { type View, viewOf } from './view.ts'
 
@@ -24,14 +24,30 @@ export async function readStoredView(
     return { view: known, log: isCorrupt ? 'corrupt' : undefined }
   }
   const { value: stored } = loaded
-  const { lastIndex: index, owner, hardState } = stored
-  const installed = stored.snapshot?.position ?? ORIGIN
-  // A log without entries ends at its compaction point.
-  const term = new LogOutline(stored).termAt(index) ?? stored.compacted.term
-  const last = installed.index > index ? installed : { index, term }
-  const membership = storedMemberships(stored).at(-1)?.membership
+  const { owner, hardState } = stored
+  const { last, membership } = endOfLog(stored)
   if (membership === undefined) return { view: known && { ...known, ...last }, log: 'readable' }
   const isCommitted = Math.max(hardState.commitIndex, stored.compacted.index) >= CLUSTER_ID_INDEX
   const cluster = known?.cluster ?? (isCommitted ? (owner?.cluster ?? null) : null)
   return { view: viewOf(self, membership, last, { ...known, cluster }), log: 'readable' }
+}
+
+/** Returns the last position and the membership with which the node would restart. */
+function endOfLog(stored: Stored): {
+  readonly last: Position
+  readonly membership: Membership | undefined
+} {
+  const { lastIndex, compacted, snapshot } = stored
+  const outline = new LogOutline(stored)
+  if (snapshot !== null && snapshot.position.index > compacted.index) {
+    const { position, membership } = snapshot
+    // The node crashed while it installed this snapshot, and discards its log at the next start.
+    if (position.index > lastIndex || outline.termAt(position.index) !== position.term)
+      return { last: position, membership }
+  }
+  return {
+    // A log without entries ends at its compaction point.
+    last: { index: lastIndex, term: outline.termAt(lastIndex) ?? compacted.term },
+    membership: storedMemberships(stored).at(-1)?.membership,
+  }
 }
