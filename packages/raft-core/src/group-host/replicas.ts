@@ -160,7 +160,9 @@ export class Replicas<Group extends HostedGroup> {
 
   reportOn(name: string): Report {
     const report = this.#replicas.get(name)?.report ?? { ...this.#recordOf(name), replica: null }
-    return { ...report, claims: this.#claims.get(name) }
+    // Only this host can tell whether the record is from an earlier epoch.
+    const unloadedIn = isUnloaded(report, this.#context.unloadEpoch) ? report.unloadedIn : undefined
+    return { ...report, unloadedIn, claims: this.#claims.get(name) }
   }
 
   /** Whether `process` has been silent since before this process learned of the name's latest deletion. */

@@ -197,6 +197,18 @@ test.each<[string, (own: View) => Report, number]>([
   expect(a.status()).toMatchObject({ groups: 1, unloaded })
 })
 
+test.each([
+  ['unloading', { unloadAfterMs: 1_000 }, true],
+  ['no unloading', FAILING, false],
+])('a host with %s reports whether a replica is still unloaded', async (_, options, isUnloaded) => {
+  const { hosts, a, b } = await startMember('a', { unloadAfterMs: 1_000 })
+  await until(() => a.status().unloaded === 1)
+  await hosts.stop('a')
+  await hosts.start('a', options)
+  const { unloadedIn } = await b.tell(gone({ isPassive: true }))
+  expect(unloadedIn !== undefined).toBe(isUnloaded)
+})
+
 describe('create', () => {
   test.each<[string, Report, object]>([
     [
