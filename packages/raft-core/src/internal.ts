@@ -29,7 +29,7 @@ export {
   mayBeSameCluster,
 } from './node/owner.ts'
 export { checkBumps, counterAt, raise, raiseTo } from './node/raise.ts'
-export { RECOVERY_TERM_STEP } from './node/recover-cluster.ts'
+export { RECOVERY_TERM_STEP } from './protocol/removal.ts'
 export { loadSyncPoint } from './node/snapshots/sync-point.ts'
 
 // Storage adapters

@@ -2,7 +2,7 @@
 import { RaftError } from '../errors.ts'
 import { formatReplicaId } from '../shared-transport/replica-id.ts'
 import { importSnapshot } from '../node/bootstrap-from-state.ts'
-import { RECOVERY_TERM_STEP } from '../node/recover-cluster.ts'
+import { RECOVERY_TERM_STEP } from '../protocol/removal.ts'
 import { untilAborted, watchFailure } from '../node/snapshots/snapshot-stream.ts'
 import { decodeBackup, encodeBackup } from './backup-format.ts'
 import type { HostedGroup, RestoreGroupOptions } from './contract.ts'

@@ -8,6 +8,7 @@ import { resolveOptions } from '../options.ts'
 import { CLUSTER_ID_INDEX } from '../protocol/cluster-id.ts'
 import { removedFrom } from '../protocol/next-membership.ts'
 import { Raft } from '../protocol/raft.ts'
+import { RECOVERY_TERM_STEP } from '../protocol/removal.ts'
 import {
   bootstrapMembership,
   type ClusterId,
@@ -22,14 +23,6 @@ import { commitFirstCommands, type FirstCommands } from './first-commands.ts'
 import { checkNoGap, openState } from './inspect-state.ts'
 import { checkOwner } from './owner.ts'
 import { indexOf } from './snapshots/state-snapshots.ts'
-
-/**
- * Recovery increases the term by this amount, to fence off old members that are still running.
- * Their elections will not reach such a high term in practice.
- *
- * @internal
- */
-export const RECOVERY_TERM_STEP = 1_000_000
 
 const NO_STATE_MACHINE =
   'the storage has no snapshot of the earlier entries; nothing was changed. They are in the files ' +

@@ -25,13 +25,24 @@ const REPLY_TIMEOUTS = 4
 const MAX_REMOVED_SENDERS = 16
 
 /**
- * Returns whether messages from node `id` must be rejected because its removal has been committed.
+ * Recovery increases the term by this amount, to fence off old members that are still running.
+ * Their elections will not reach such a high term in practice.
+ *
+ * @internal
  */
-export function isRemoved(raft: RaftState, id: NodeId): boolean {
+export const RECOVERY_TERM_STEP = 1_000_000
+
+/** Returns whether a message must be rejected because its sender's removal has been committed. */
+export function isRemoved(raft: RaftState, { from, term }: Message): boolean {
   // Always accept messages from the current leader and from followers that are still being
   // replicated to. This skips the lookup, and lets a removed leader finish transferring leadership.
-  if (raft.leader === id || progressOf(raft, id) !== null) return false
-  return names(raft.memberships.committed(raft.commitIndex).removed, id)
+  if (raft.leader === from || progressOf(raft, from) !== null) return false
+  const { peers, removed } = raft.memberships.committed(raft.commitIndex)
+  if (!names(removed, from)) return false
+  // A recovery can bring a removed node back. A node that joins afterwards receives the removal
+  // first, and can learn of the recovery only from that node.
+  const isJoining = !names(peers, raft.id) && !names(removed, raft.id)
+  return !isJoining || term - raft.log.termAt(raft.commitIndex) < RECOVERY_TERM_STEP
 }
 
 /**

@@ -14,7 +14,7 @@ import {
   voters,
   without,
 } from '../support/messages.ts'
-import { type Server, server } from '../support/server.ts'
+import { Server, server } from '../support/server.ts'
 
 /** Creates a follower with the given commit index. Log entry 2 removes node c from the cluster. */
 function withoutC({ commit }: { readonly commit: number }): Server {
@@ -51,6 +51,22 @@ describe('replies to a removed node', () => {
     a.takeSent()
     const [answer] = a.receive(preVote({ from: 'c', term: 1, last: [2, 9] }))
     expect(answer).toMatchObject({ type: 'pre-vote-reply', granted: true })
+  })
+
+  test.each([
+    ['a joining node follows a removed node that has been recovered', 2, 1_000_001, 'c'],
+    ['a joining node rejects a removed node that has not been recovered', 2, 1_000_000, 'b'],
+    ['a member rejects a removed node that has been recovered', 3, 1_000_001, 'b'],
+  ])('%s', (_, commit, term, leader) => {
+    const a = new Server()
+    const entries = [
+      membershipEntry(1, 1, voters('b', 'c')),
+      membershipEntry(2, 1, { ...voters('b'), removed: without('c').removed }),
+      membershipEntry(3, 1, without('c')),
+    ]
+    a.receive(appendEntries({ from: 'b', term: 1, prev: [0, 0], entries, commit }))
+    a.receive(heartbeat({ from: 'c', term }))
+    expect(a.raft.leader).toBe(leader)
   })
 
   test('a member connects to a removed node temporarily in order to reply', () => {
