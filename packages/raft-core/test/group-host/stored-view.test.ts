@@ -19,6 +19,6 @@ test.each([
   const meta = { position, membership: voters('a', 'b'), membershipIndex: 2 }
   disk.snapshot = { meta, bytes: new Uint8Array() }
   const storage = { load: async () => disk.load(), [Symbol.asyncDispose]: async () => {} }
-  const { view } = await readStoredView(storage as Storage, 'a', undefined)
+  const { view } = await readStoredView(storage as unknown as Storage, 'a', undefined)
   expect(view).toMatchObject(expected)
 })
