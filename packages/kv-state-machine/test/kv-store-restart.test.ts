@@ -49,6 +49,8 @@ test('a member that replays its own removal starts, and reports the removal', as
   const optionsOf = (id: string) => ({ id, membership, transport: network.transport(id) })
   const a = await start(memoryDisk(), optionsOf('a'))
   const b = await start(memoryDisk(), optionsOf('b'))
+  await a.kv.node.read()
+  if (a.kv.node.status().role === 'leader') await a.kv.node.transferLeadership('b')
   for (let count = 0; count < 10; count++) await a.kv.put('key', '')
   await b.kv.node.changeMembership([{ type: 'remove', id: 'a' }])
   await a.kv.node.stopped
