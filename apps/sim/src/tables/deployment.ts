@@ -33,7 +33,6 @@ export class Deployment implements Dependencies {
   readonly invariants: Invariants<Host>
   readonly checker: SerializabilityChecker
   readonly services: Service[] = []
-  hasRestoredBackup = false
   readonly #backups: SavedBackup[] = []
   readonly #faults: Faults<Host>
   #clearedAt = 0
@@ -122,7 +121,6 @@ export class Deployment implements Dependencies {
     this.checker.check((await this.cluster.stop()).slice(this.#clearedAt), lostAt)
     this.invariants.confirmLoss(writes)
     await this.cluster.restore(backup)
-    this.hasRestoredBackup = true
     this.#clearedAt = clearedAt
     this.checker.beginTimeline(backup.history.slice(clearedAt))
   }

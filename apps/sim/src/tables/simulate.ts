@@ -8,13 +8,7 @@ import { migrateRows } from './migration.ts'
 import { RACES } from './races.ts'
 import { runSchedule } from './schedule.ts'
 import { expireSessions } from './sessions.ts'
-import { ELECTION_MS, World } from './world.ts'
-
-/**
- * A backup can contain a live worker's claim on a job that it has since finished. After a restore, the
- * worker finds that job in its next full scan, which takes place within two minutes.
- */
-const RESTORED_JOB_MS = 130_000
+import { World } from './world.ts'
 
 /** Simulates applications that use `@coracle/tables` during faults, overload and restores. */
 export function simulateTables(options: {
@@ -74,12 +68,10 @@ async function awaitConsumers(deployment: Deployment, rows: Rows): Promise<void>
     services.every(({ liveResult }) => isSame(liveResult, red)),
   )
   const jobs = readLog(history).filter(({ hasJob }) => hasJob)
-  const areFinished = async (): Promise<boolean> => {
+  await world.eventually('every job is finished', async () => {
     history = await deployment.readHistory()
     return readPuts(history, 'done').length >= jobs.length
-  }
-  const timeouts = deployment.hasRestoredBackup ? RESTORED_JOB_MS / ELECTION_MS : undefined
-  await world.eventually('every job is finished', areFinished, timeouts)
+  })
   checker.check(history, Infinity)
 }
 

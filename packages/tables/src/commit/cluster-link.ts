@@ -75,6 +75,11 @@ export class ClusterLink {
     )
   }
 
+  /** The number of times that a request or a watch has found the cluster unavailable. */
+  get failures(): number {
+    return this.#failures
+  }
+
   /** Sends a request. Unless a signal is given, the request is aborted when the database closes. */
   async request<Result>(
     request: (etcd: EtcdClient, options: TracedOptions) => Promise<Result>,

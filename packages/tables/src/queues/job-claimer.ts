@@ -53,6 +53,8 @@ export class JobClaimer {
   #scanGroupsFirst = false
   #sweepAt = 0
   #fullScansUntil = 0
+  /** The link's failure count at the start of the last full scan. */
+  #failuresAtSweep = 0
 
   constructor(deps: JobClaimerDeps, layout: QueueLayout, lease: Lease, settings: WorkSettings) {
     this.#deps = deps
@@ -127,10 +129,13 @@ export class JobClaimer {
     const layout = this.#layout
     const attempt = new Attempt(this.#store, this.#deps.scheduler.takeSnapshot())
     const startedAt = this.#store.clock.now()
+    const { failures } = this.#store.link
     await attempt.load([layout.front])
     peekCatalog(attempt)
     const scan = new JobScan(attempt, layout, wanted, this.#name)
-    const isSweep = startedAt >= this.#sweepAt
+    // During an outage, the cluster may have been restored from a backup that contains this worker's
+    // claim on a finished job. Only a full scan finds such a job.
+    const isSweep = startedAt >= this.#sweepAt || failures > this.#failuresAtSweep
     const areGroupsFirst = this.#scanGroupsFirst && !isSweep
     if (areGroupsFirst) await this.#groups.search(scan)
     const [groups] = await Promise.all([
@@ -139,6 +144,7 @@ export class JobClaimer {
     ])
     this.#scanGroupsFirst = groups > 0 && !areGroupsFirst
     if (this.#scanGroupsFirst) await this.#groups.search(scan)
+    if (isSweep) this.#failuresAtSweep = failures
     if (isSweep && startedAt >= this.#fullScansUntil) this.#sweepAt = startedAt + SWEEP_MS
     return scan
   }

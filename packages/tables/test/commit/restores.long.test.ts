@@ -136,3 +136,23 @@ test('calls, live queries and workers wait during an in-place restore', async ()
   expect(await calls).toEqual([undefined, 1, { done: false, value: 0 }, undefined])
   expect(reported).toEqual([expect.stringContaining('waiting for an in-place restore')])
 })
+
+test('a worker reruns a job after a restore of its claim, before the next periodic scan', async () => {
+  const { clock, cluster, open } = await startBench()
+  const db = open({ jobs: queue() })
+  await db.transaction(({ jobs }) => void jobs.add(1))
+  const backups: Awaited<ReturnType<typeof cluster.backUp>>[] = []
+  const stop = new AbortController()
+  const handler = async (): Promise<void> => void backups.push(await cluster.backUp())
+  const working = db.work('jobs', handler, { signal: stop.signal })
+  await clock.sleep(1_000)
+  expect(backups).toHaveLength(1)
+  db.link.reach = 'refused'
+  await cluster.stop()
+  await cluster.restore(backups[0]!)
+  db.link.reach = 'open'
+  await clock.sleep(2_000)
+  expect(backups).toHaveLength(2)
+  stop.abort()
+  await working
+})
