@@ -3,8 +3,8 @@ import type { Storage } from '../contracts/storage.ts'
 import { runAfter } from '../environment.ts'
 import { LostLogError, RaftError } from '../errors.ts'
 import { formatReplicaId } from '../shared-transport/replica-id.ts'
-import { RECOVERY_TERM_STEP } from '../protocol/removal.ts'
 import { CLUSTER_ID_INDEX } from '../protocol/cluster-id.ts'
+import { RECOVERY_TERM_STEP } from '../protocol/removal.ts'
 import { type NodeId, ORIGIN } from '../types.ts'
 import { inGroup } from '../warnings.ts'
 import type { HostContext } from './context.ts'
@@ -277,7 +277,7 @@ export class Replica<Group extends HostedGroup> {
 
   /**
    * Covers a lost event, after which a replica without a leader would wait for this one. `process` is
-   * set if the report answers a poll.
+   * set if the report is the response to a poll.
    */
   wakeIfNeeded({ replica, state, unloadedIn, generation }: Report, process?: NodeId): void {
     const leader = this.member?.raft.leader

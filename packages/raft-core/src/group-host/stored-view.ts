@@ -32,7 +32,7 @@ export async function readStoredView(
   return { view: viewOf(self, membership, last, { ...known, cluster }), log: 'readable' }
 }
 
-/** Returns the last position and the membership with which the node would restart. */
+/** Returns the last position and the membership that the node would restart with (protocol/restart.ts). */
 function endOfLog(stored: Stored): {
   readonly last: Position
   readonly membership: Membership | undefined

@@ -163,7 +163,7 @@ describe('a host reports', () => {
     expect(hosts.directory('a').groups.get('room')).toBe(stored)
   })
 
-  test('less and less often while another member has no leader either', async () => {
+  test('with exponential backoff while another member has no leader either', async () => {
     const { b, c, own } = await startMember()
     b.report = running(own)
     await pass(15_000)
@@ -198,9 +198,9 @@ test.each<[string, (own: View) => Report, number]>([
 })
 
 test.each([
-  ['unloading', { unloadAfterMs: 1_000 }, true],
-  ['no unloading', FAILING, false],
-])('a host with %s reports whether a replica is still unloaded', async (_, options, isUnloaded) => {
+  ['still reports an unloaded replica as unloaded', { unloadAfterMs: 1_000 }, true],
+  ['no longer reports a replica as unloaded if unloading is disabled', FAILING, false],
+])('a restarted host %s', async (_, options, isUnloaded) => {
   const { hosts, a, b } = await startMember('a', { unloadAfterMs: 1_000 })
   await until(() => a.status().unloaded === 1)
   await hosts.stop('a')
@@ -891,7 +891,7 @@ test.each([
   expect(a.status().paused).toBe(outcome === 'stays paused' ? 1 : 0)
 })
 
-test('a process warns that it cannot join only after its own create has ended', async () => {
+test('a process warns that it cannot join only after its own create call has completed', async () => {
   const { hosts, a, b, c } = await startScripted()
   b.report = ({ state }) => (state === 'live' ? new Promise(() => {}) : NONE)
   const creating = Promise.allSettled([a.create('room', ['a', 'b'])])
