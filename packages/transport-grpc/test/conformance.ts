@@ -23,6 +23,13 @@ export function testConformance({ isLong }: { readonly isLong: boolean }): void 
     test(name, run) {
       if (LONG.test(name) === isLong) (WAITING.test(name) ? test.concurrent : test)(name, run)
     },
+    unixSocketTest(name, run) {
+      if (isLong) return
+      test(name, (context) => {
+        context.skip(process.platform === 'win32', 'Windows has no Unix socket files')
+        return run()
+      })
+    },
     open: grpcTransport,
     vacantAddress,
     vacantPath,

@@ -9,7 +9,6 @@ import {
   type StatusObject,
 } from '@grpc/grpc-js'
 import { mkdtemp, rm } from 'node:fs/promises'
-import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { onTestFinished } from 'vitest'
 import { FRAME_HEADER_BYTES, encodeFrame } from '../src/frame.ts'
@@ -71,7 +70,8 @@ export async function vacantAddress(): Promise<string> {
 
 /** Returns a Unix socket path in a temporary directory that is deleted after the test. */
 export async function vacantPath(): Promise<string> {
-  const directory = await mkdtemp(join(tmpdir(), 'coracle-test-'))
+  // TMPDIR may be too long for a socket path, or contain a space, which an address cannot.
+  const directory = await mkdtemp('/tmp/coracle-test-')
   onTestFinished(() => rm(directory, { recursive: true, force: true }))
   return join(directory, 'peer.sock')
 }

@@ -17,6 +17,12 @@ networkTransportConformance({
   reportsDown: true,
   verifiesCallers: true,
   test: (name, run) => (WAITING.test(name) ? test.concurrent : test)(name, run),
+  unixSocketTest(name, run) {
+    test(name, (context) => {
+      context.skip(process.platform === 'win32', 'Windows has no Unix socket files')
+      return run()
+    })
+  },
   open: tcpTransport,
   vacantAddress,
   vacantPath,

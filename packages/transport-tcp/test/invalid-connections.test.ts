@@ -196,17 +196,19 @@ describe('malformed input', () => {
     minLength: 1,
     maxLength: 5,
   })
-  const samples = (count: number): Uint8Array[][] => fc.sample(garbage, count)
+  /** macOS queues at most 128 connections that have not been accepted yet. */
+  const CALLERS = 100
+  const samples = (): Uint8Array[][] => fc.sample(garbage, CALLERS)
 
   test('closes connections that send random bytes before the handshake, without throwing', async () => {
     const node = await startNode('b', { handshakeTimeoutMs: 200 })
-    const callers = samples(150).map((pieces) => {
+    const callers = samples().map((pieces) => {
       const caller = call(node.port)
       for (const piece of pieces) caller.socket.write(piece)
       return caller.closed
     })
     await Promise.all(callers)
-    expect(refusals(node)).toHaveLength(150)
+    expect(refusals(node)).toHaveLength(CALLERS)
     await expectReachable(node)
   })
 
@@ -214,7 +216,7 @@ describe('malformed input', () => {
     'closes a %s connection that sends invalid payloads after the handshake',
     async (purpose) => {
       const node = await startNode('b')
-      const callers = samples(150).map((pieces, at) => {
+      const callers = samples().map((pieces, at) => {
         const caller = call(node.port)
         caller.socket.resume()
         caller.socket.write(hello({ from: `x${at}`, purpose }))
@@ -229,7 +231,7 @@ describe('malformed input', () => {
 
   test('closes a connection that sends unframed data after the handshake', async () => {
     const node = await startNode('b')
-    const callers = samples(100).map((pieces, at) => {
+    const callers = samples().map((pieces, at) => {
       const caller = call(node.port)
       caller.socket.resume()
       caller.socket.write(hello({ from: `x${at}` }))

@@ -2,7 +2,6 @@
 import type { Message, Transport } from '@coracle/raft-core'
 import { mkdtemp, rm } from 'node:fs/promises'
 import { connect, type Socket } from 'node:net'
-import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { freeAddresses, until } from '@coracle/tooling-test-support'
 import { onTestFinished } from 'vitest'
@@ -64,7 +63,8 @@ export async function vacantAddress(): Promise<string> {
 
 /** Returns a Unix socket path in a temporary directory that is deleted after the test. */
 export async function vacantPath(): Promise<string> {
-  const directory = await mkdtemp(join(tmpdir(), 'coracle-test-'))
+  // TMPDIR may be too long for a socket path, or contain a space, which an address cannot.
+  const directory = await mkdtemp('/tmp/coracle-test-')
   onTestFinished(() => rm(directory, { recursive: true, force: true }))
   return join(directory, 'peer.sock')
 }

@@ -17,6 +17,7 @@ export interface CallerSetup extends Pick<
   NetworkTransportConformance,
   'vacantAddress' | 'vacantPath'
 > {
+  readonly unixSocketTest: NetworkTest
   /** Trusted certificates. `a` and `b` are valid for 127.0.0.1, and `elsewhere` for `OTHER_HOST`. */
   readonly tls: Readonly<Record<'a' | 'b' | 'elsewhere', SuiteTls>>
 }
@@ -66,7 +67,8 @@ function memberTests(test: NetworkTest, { tls, vacantAddress }: CallerSetup): vo
   })
 }
 
-function identityTests(test: NetworkTest, { tls, vacantAddress, vacantPath }: CallerSetup): void {
+function identityTests(test: NetworkTest, setup: CallerSetup): void {
+  const { tls, vacantAddress, vacantPath, unixSocketTest } = setup
   test('a caller may match any of its addresses, whatever its source address', async (nodes) => {
     const b = await nodes.start('b', { tls: tls.b })
     const address = await vacantAddress()
@@ -74,16 +76,19 @@ function identityTests(test: NetworkTest, { tls, vacantAddress, vacantPath }: Ca
     await checkAccepted(await nodes.start('a', { tls: tls.elsewhere }), b)
   })
 
-  test('checkServerIdentity verifies callers, with "localhost" for a Unix socket', async (nodes) => {
-    const checkServerIdentity = (host: string): Error | undefined =>
-      host === 'localhost' ? undefined : new Error('not a member')
-    const b = await nodes.start('b', { tls: { ...tls.b, checkServerIdentity } })
-    const a = await nodes.start('a', { tls: tls.a })
-    b.setPeers({ id: 'a', address: await vacantAddress() })
-    await checkRejected(a, b)
-    b.setPeers({ id: 'a', address: `unixs://${await vacantPath()}` })
-    await checkAccepted(a, b)
-  })
+  unixSocketTest(
+    'checkServerIdentity verifies callers, with "localhost" for a Unix socket',
+    async (nodes) => {
+      const checkServerIdentity = (host: string): Error | undefined =>
+        host === 'localhost' ? undefined : new Error('not a member')
+      const b = await nodes.start('b', { tls: { ...tls.b, checkServerIdentity } })
+      const a = await nodes.start('a', { tls: tls.a })
+      b.setPeers({ id: 'a', address: await vacantAddress() })
+      await checkRejected(a, b)
+      b.setPeers({ id: 'a', address: `unixs://${await vacantPath()}` })
+      await checkAccepted(a, b)
+    },
+  )
 
   test('servername replaces the host that a caller must match', async (nodes) => {
     const checkServerIdentity = (host: string): Error | undefined =>

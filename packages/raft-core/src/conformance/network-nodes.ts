@@ -41,7 +41,15 @@ export interface NetworkTransportConformance {
   readonly open: OpenNetworkTransport
   /** Returns an unused address on 127.0.0.1. */
   readonly vacantAddress: () => Promise<string>
-  /** Returns an unused path for a Unix socket. */
+  /**
+   * Registers the tests that need Unix socket files. Default: `test`. On Windows, which has none,
+   * pass a function that reports the test as skipped, such as `test.skip`.
+   */
+  readonly unixSocketTest?: TestFunction
+  /**
+   * Returns an unused path for a Unix socket, without spaces or commas. macOS allows 103 bytes.
+   * Only the tests of `unixSocketTest` call it.
+   */
   readonly vacantPath: () => Promise<string>
   readonly isThere: (path: string) => boolean
   /** Whether the transport supports `onDown`. Default false. */

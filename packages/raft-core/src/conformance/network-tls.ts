@@ -14,7 +14,7 @@ import { collect, each, neverAborted, snapshotMessage } from './transport-stream
 type Suite = Pick<
   NetworkTransportConformance,
   'certify' | 'vacantAddress' | 'vacantPath' | 'verifiesCallers'
->
+> & { readonly unixSocketTest: NetworkTest }
 
 /** TLS options for the test nodes. All nodes trust the same set of certificates. */
 interface Identities {
@@ -170,7 +170,7 @@ function thrownBy(call: () => void): unknown {
 function mixedTests(
   test: NetworkTest,
   { a: tlsOfA, b: tlsOfB }: Identities,
-  { vacantPath }: Suite,
+  { vacantPath, unixSocketTest }: Suite,
 ): void {
   test('a plaintext node and a TLS node can communicate in mixed mode', async (nodes) => {
     const a = await nodes.start('a', { tls: tlsOfA, mixed: { listen: 'plain' } })
@@ -182,24 +182,27 @@ function mixedTests(
     await b.reaches(a)
   })
 
-  test('in mixed mode, TLS is configurable per endpoint, including Unix sockets', async (nodes) => {
-    const mixed = { listen: 'plain' } as const
-    const hosts = new Set<string>()
-    const checkServerIdentity = (host: string): undefined => {
-      hosts.add(host)
-    }
-    const path = await vacantPath()
-    const secure = true
-    const listen = [ANY_PORT, { ...ANY_PORT, secure }, { path, secure }]
-    const b = await nodes.start('b', { tls: tlsOfB, mixed, listen })
-    const [plain, encrypted] = b.address.split(',')
-    for (const address of [`http://${plain}`, `https://${encrypted}`, `unixs://${path}`]) {
-      const a = await nodes.start('a', { tls: { ...tlsOfA, checkServerIdentity }, mixed })
-      a.setPeers({ id: 'b', address })
-      await a.reaches(b)
-      await a.transport[Symbol.asyncDispose]()
-    }
-    // A Unix socket has no host name, so its certificate is verified against "localhost".
-    checkEqual([...hosts], ['127.0.0.1', 'localhost'], 'the verified host names')
-  })
+  unixSocketTest(
+    'in mixed mode, TLS is configurable per endpoint, including Unix sockets',
+    async (nodes) => {
+      const mixed = { listen: 'plain' } as const
+      const hosts = new Set<string>()
+      const checkServerIdentity = (host: string): undefined => {
+        hosts.add(host)
+      }
+      const path = await vacantPath()
+      const secure = true
+      const listen = [ANY_PORT, { ...ANY_PORT, secure }, { path, secure }]
+      const b = await nodes.start('b', { tls: tlsOfB, mixed, listen })
+      const [plain, encrypted] = b.address.split(',')
+      for (const address of [`http://${plain}`, `https://${encrypted}`, `unixs://${path}`]) {
+        const a = await nodes.start('a', { tls: { ...tlsOfA, checkServerIdentity }, mixed })
+        a.setPeers({ id: 'b', address })
+        await a.reaches(b)
+        await a.transport[Symbol.asyncDispose]()
+      }
+      // A Unix socket has no host name, so its certificate is verified against "localhost".
+      checkEqual([...hosts], ['127.0.0.1', 'localhost'], 'the verified host names')
+    },
+  )
 }

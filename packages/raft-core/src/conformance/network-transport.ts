@@ -37,8 +37,10 @@ export function networkTransportConformance(conformance: NetworkTransportConform
   optionTests(promise)
   messageTests(promise)
   traceTests(promise, vacantAddress)
-  endpointTests(promise, conformance)
-  tlsTests(promise, conformance)
+  endpointTests(promise)
+  const unixSocketTest = networked(conformance.unixSocketTest ?? test, open)
+  unixSocketTests(unixSocketTest, conformance)
+  tlsTests(promise, { ...conformance, unixSocketTest })
   if (conformance.startProxy !== undefined) bulkTests(promise, conformance.startProxy)
 }
 
@@ -154,16 +156,18 @@ function traceTests(promise: NetworkTest, vacantAddress: () => Promise<string>):
   })
 }
 
-function endpointTests(
-  promise: NetworkTest,
-  { vacantPath, isThere }: Pick<NetworkTransportConformance, 'vacantPath' | 'isThere'>,
-): void {
+function endpointTests(promise: NetworkTest): void {
   promise('the error for a port that is already in use includes the address', async (nodes) => {
     const { address } = await nodes.start('a')
     const second = nodes.start('b', { listen: parseEndpoint(address) })
     checkErrorMessage(await rejection('starting there', second), `cannot listen on ${address}`)
   })
+}
 
+function unixSocketTests(
+  promise: NetworkTest,
+  { vacantPath, isThere }: Pick<NetworkTransportConformance, 'vacantPath' | 'isThere'>,
+): void {
   promise('listens on a Unix socket and removes the socket file on shutdown', async (nodes) => {
     const path = await vacantPath()
     const a = await nodes.start('a')
