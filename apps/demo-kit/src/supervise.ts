@@ -1,6 +1,7 @@
 import { setTimeout as sleep } from 'node:timers/promises'
 import type { LocalCluster } from './cluster.ts'
 import { isDurable } from './layers.ts'
+import { wasKilled } from './shell.ts'
 
 const RESTART_SECONDS = 5
 
@@ -11,7 +12,7 @@ export async function supervise(cluster: LocalCluster, id: string): Promise<void
     const code = await cluster.exited(id)
     if (signal.aborted) return
     if (code === 0) return console.log(`  ${id} shut down`)
-    if (code !== null) throw new Error(`${id} failed with exit code ${code}`)
+    if (!wasKilled(code)) throw new Error(`${id} failed with exit code ${code}`)
     if (!isDurable(flags.storage))
       return console.log(`  ${id} crashed, and cannot restart because its storage is lost`)
     console.log(`  ${id} crashed, and restarts in ${RESTART_SECONDS} seconds`)
