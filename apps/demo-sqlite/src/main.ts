@@ -1,8 +1,10 @@
 /** Launches three members. The database itself is in member.ts. */
 import { join, resolve } from 'node:path'
 import {
+  CURL,
   type Flags,
   INITIAL_MEMBERS,
+  KILL,
   launch,
   type LocalCluster,
   supervise,
@@ -52,13 +54,13 @@ async function runInteractive(cluster: LocalCluster): Promise<void> {
   const [first, second] = INITIAL_MEMBERS.filter((id) => id !== leader).map((id) => cluster.url(id))
   console.log(`
 In another terminal, write through one follower and read from the other:
-  curl ${first}/execute -d 'CREATE TABLE dice (roll, at DEFAULT CURRENT_TIMESTAMP)'
-  curl ${first}/execute -d 'INSERT INTO dice (roll) VALUES (1 + abs(random() % 6)) RETURNING *'
-  curl ${second}/query -d 'SELECT * FROM dice'
+  ${CURL} ${first}/execute -d 'CREATE TABLE dice (roll, at DEFAULT CURRENT_TIMESTAMP)'
+  ${CURL} ${first}/execute -d 'INSERT INTO dice (roll) VALUES (1 + abs(random() % 6)) RETURNING *'
+  ${CURL} ${second}/query -d 'SELECT * FROM dice'
 
 Crash the leader, and list the tables:
-  kill -9 ${cluster.processes.get(leader)?.pid}
-  curl ${first}/query -d 'SELECT name FROM sqlite_schema'
+  ${KILL} ${cluster.processes.get(leader)?.pid}
+  ${CURL} ${first}/query -d 'SELECT name FROM sqlite_schema'
 
 Press Ctrl-C to stop the cluster and delete its data.`)
   await Promise.all(INITIAL_MEMBERS.map((id) => supervise(cluster, id)))

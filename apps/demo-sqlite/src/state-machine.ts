@@ -2,9 +2,9 @@
  * A Raft state machine on a SQLite file. On Node 22.16 and later, the same classes are in `node:sqlite`.
  */
 import { randomUUID } from 'node:crypto'
-import { createReadStream, mkdirSync, realpathSync, renameSync, rmSync } from 'node:fs'
+import { createReadStream, mkdirSync, realpathSync, rmSync } from 'node:fs'
 import { open, rm, writeFile } from 'node:fs/promises'
-import { dirname, join } from 'node:path'
+import { join } from 'node:path'
 import type { Command, StateMachine } from '@coracle/raft-core'
 import { backup, DatabaseSync, type DatabaseSyncInstance as Database } from '@photostructure/sqlite'
 
@@ -36,6 +36,7 @@ export const BEGIN_COMMAND = 'PRAGMA writable_schema = RESET; BEGIN'
 const SQL_ERROR_CODES = [1, 4, 6, 18, 19, 20, 23, 25]
 /** A client can cause this one on every member, by misusing a full-text index. */
 const CORRUPT_VTAB = 267
+const PAGES_PER_STEP = 2_000
 
 export class SqliteStateMachine<
   Value,
@@ -51,7 +52,7 @@ export class SqliteStateMachine<
 
   constructor(path: string, connect: (db: Database) => App) {
     this.#db = openDatabase(path)
-    // A restore renames a file over this path, which must not replace a symbolic link.
+    // Keep the temporary files on the database's volume, even behind a symbolic link.
     this.path = realpathSync(path)
     this.#connect = connect
     this.#temporary = `${this.path}-snapshots`
@@ -98,22 +99,26 @@ export class SqliteStateMachine<
     return snapshotOf(this.path, this.#temporary)
   }
 
+  /**
+   * Copies the snapshot into the database, in one transaction. Windows would refuse to replace the
+   * file, because this binding keeps it open until all its statements are garbage collected.
+   */
   async restore(chunks: AsyncIterable<Uint8Array>): Promise<void> {
     const received = join(this.#temporary, 'received')
-    await writeFile(received, chunks, { flush: true })
-    openDatabase(received, { isSnapshot: true }).close()
-    // Queries must not see a closed database, so nothing is awaited until it is open again.
+    await writeFile(received, chunks)
+    setPageSize(this.#db, await readPageSize(received))
+    const source = openDatabase(received, { isSnapshot: true })
+    await backup(source, this.path, { rate: PAGES_PER_STEP }).finally(() => source.close())
+    // A connection cannot change its text encoding, which may differ in the snapshot.
     this.#db.close()
-    for (const suffix of ['-wal', '-shm']) rmSync(this.path + suffix, { force: true })
-    renameSync(received, this.path)
     this.#db = openDatabase(this.path)
     this.#isSchemaCurrent = null
     this.app = this.#connect(this.#db)
-    await using directory = await open(dirname(this.path))
-    if (process.platform !== 'win32') await directory.sync()
+    await rm(received)
   }
 
   [Symbol.dispose](): void {
+    this.#isSchemaCurrent = null
     if (this.#db.isOpen) this.#db.close()
   }
 
@@ -142,7 +147,7 @@ function snapshotOf(path: string, temporary: string): AsyncIterable<Uint8Array> 
   const copy = join(temporary, randomUUID())
   return (async function* () {
     try {
-      await backup(reader, copy, { rate: 2_000 }).finally(() => reader.close())
+      await backup(reader, copy, { rate: PAGES_PER_STEP }).finally(() => reader.close())
       yield* createReadStream(copy, { highWaterMark: 256 << 10 })
     } finally {
       await rm(copy, { force: true })
@@ -159,6 +164,7 @@ function openDatabase(path: string, { isSnapshot = false } = {}): Database {
     )
   }
   db.exec(`
+    PRAGMA fullfsync = ON; -- On macOS, a plain fsync does not flush the drive's cache.
     PRAGMA journal_mode = WAL;
     PRAGMA synchronous = NORMAL;
     PRAGMA journal_size_limit = ${64 << 20};
@@ -168,6 +174,25 @@ function openDatabase(path: string, { isSnapshot = false } = {}): Database {
     COMMIT;
   `)
   return db
+}
+
+/** Reads the file's header, because a query would keep the file open. */
+async function readPageSize(path: string): Promise<number> {
+  await using file = await open(path)
+  const { buffer } = await file.read({ buffer: Buffer.alloc(2), position: 16 })
+  const size = buffer.readUInt16BE()
+  return size === 1 ? 65_536 : size
+}
+
+/** In WAL mode, a backup needs equal page sizes. They differ only before the first restore. */
+function setPageSize(db: Database, bytes: number): void {
+  if (db.prepare('PRAGMA page_size').get().page_size === bytes) return
+  db.exec(`
+    PRAGMA journal_mode = DELETE;
+    PRAGMA page_size = ${bytes};
+    VACUUM;
+    PRAGMA journal_mode = WAL;
+  `)
 }
 
 /** Returns a function that checks whether the connection's cached schema is still that of the file. */

@@ -1,14 +1,14 @@
-import { mkdtempSync, rmSync } from 'node:fs'
-import { tmpdir } from 'node:os'
+import { randomUUID } from 'node:crypto'
 import { join } from 'node:path'
 import { DatabaseSync } from '@photostructure/sqlite'
-import { expect, onTestFinished, test } from 'vitest'
+import { expect, test } from 'vitest'
 import { findImportWarnings } from '../src/import-warnings.ts'
+import { databaseDirectory } from './directory.ts'
+
+const directory = databaseDirectory()
 
 function warningsFor(schema: string): string[] {
-  const directory = mkdtempSync(join(tmpdir(), 'demo-sqlite-'))
-  onTestFinished(() => rmSync(directory, { recursive: true }))
-  const path = join(directory, 'existing.db')
+  const path = join(directory, `${randomUUID()}.db`)
   using db = new DatabaseSync(path)
   db.exec(`CREATE TABLE empty (at); ${schema}`)
   return findImportWarnings(path)

@@ -3,13 +3,11 @@ import {
   existsSync,
   mkdtempSync,
   readFileSync,
-  rmSync,
   statSync,
   symlinkSync,
   truncateSync,
   writeFileSync,
 } from 'node:fs'
-import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import type { StateMachine } from '@coracle/raft-core'
 import { stateMachineConformance } from '@coracle/raft-core/conformance'
@@ -18,14 +16,14 @@ import { afterAll, describe, expect, test, vi } from 'vitest'
 import { encodeCommand, type Outcome, Sql } from '../src/sql.ts'
 import { BEGIN_COMMAND, existingDatabase, SqliteStateMachine } from '../src/state-machine.ts'
 import { parseScript } from '../src/statements.ts'
+import { databaseDirectory } from './directory.ts'
 
-const directory = mkdtempSync(join(tmpdir(), 'demo-sqlite-'))
+const directory = databaseDirectory()
 const opened: Machine[] = []
 const newPath = (): string => join(directory, `${opened.length}.db`)
 
 afterAll(() => {
   for (const machine of opened) machine[Symbol.dispose]()
-  rmSync(directory, { recursive: true })
 })
 
 /** Records how much of the write-ahead log is synced. These tests never fill the log. */
@@ -282,7 +280,8 @@ test('a query does not change the row order of later writes to an analyzed datab
   expect(explained).toEqual(await invoicesAfter('SELECT 1'))
 })
 
-test('a restore replaces the target of a symbolic link', async () => {
+test('a restore replaces the target of a symbolic link', async (context) => {
+  context.skip(process.platform === 'win32', 'Windows needs a privilege to link to a file')
   const [link, target] = [join(directory, 'link.db'), join(directory, 'target.db')]
   symlinkSync(target, link)
   const source = new Machine()
@@ -300,4 +299,34 @@ test('an existing database must be imported', async () => {
   const machine = new Machine()
   await machine.restore(existingDatabase(path, directory).snapshot())
   expect(machine.app.query({ sql: 'SELECT n FROM draft' })).toEqual([{ n: 7 }])
+})
+
+test('a restore does not replace the file, which may still be open', async () => {
+  const [source, machine] = [new Machine(), new Machine()]
+  source.run('CREATE TABLE t AS SELECT 7 AS n')
+  using db = new DatabaseSync(machine.path)
+  await machine.restore(source.snapshot())
+  expect(db.prepare('SELECT n FROM t').get()).toEqual({ n: 7 })
+})
+
+test.each(['page_size = 65536', 'encoding = utf16', 'auto_vacuum = FULL'])(
+  'a database with %s can be restored repeatedly',
+  async (pragma) => {
+    const path = join(directory, `${pragma}.db`)
+    using db = new DatabaseSync(path)
+    db.exec(`PRAGMA ${pragma}; CREATE TABLE t AS SELECT 'ä' AS a`)
+    const machine = new Machine()
+    for (let round = 0; round < 2; round++) {
+      await machine.restore(existingDatabase(path, directory).snapshot())
+      const result = machine.run("UPDATE t SET a = a || 'ö' RETURNING a")
+      expect(result).toMatchObject({ value: { rows: [{ a: 'äö' }] } })
+    }
+  },
+)
+
+test("a sync flushes the drive's cache on macOS", () => {
+  using machine = new SqliteStateMachine(`${newPath()}-sync`, (db) => ({
+    execute: () => db.prepare('PRAGMA fullfsync').get(),
+  }))
+  expect(machine.app.execute()).toEqual({ fullfsync: 1 })
 })
