@@ -1,16 +1,25 @@
-/** Enforces import boundaries between packages and directories, and raft-core's public API. */
+/**
+ * Enforces import boundaries between packages and directories, raft-core's public API, and the rules
+ * for duplicate packages.
+ */
 import { existsSync, readdirSync } from 'node:fs'
+import { basename } from 'node:path'
+import { findCopyHazards } from './copies.js'
+import { exemptionsOf } from './copy-exemptions.js'
 import { findInternalExports } from './exports.js'
 import { findWrongImports } from './imports.js'
 import { findWrongArrows } from './layers.js'
+import { libraries } from './libraries.js'
 
 const sources = ['packages', 'apps']
   .flatMap((group) => readdirSync(group).map((name) => `${group}/${name}/src`))
   .filter(existsSync)
+const libraryNames = libraries().map(({ folder }) => basename(folder))
 const wrong = [
   ...findWrongArrows('.'),
   ...(await findWrongImports(process.cwd(), sources)),
   ...findInternalExports('packages/raft-core/src'),
+  ...findCopyHazards('packages', libraryNames, exemptionsOf),
 ]
 for (const line of wrong) console.error(line)
 if (wrong.length > 0) process.exitCode = 1

@@ -107,6 +107,10 @@ export class InvariantError extends Error {
 
 /** A leader has shown that this node once had more entries than it has now. */
 export class LostLogError extends InvariantError {
+  static {
+    recognizeCopies(this, 'LostLogError')
+  }
+
   constructor() {
     super(
       'this node has lost entries that it acknowledged to the leader: its data was lost or restored from a backup',

@@ -2,7 +2,7 @@
  * The transport interface. A transport (`Carrier`) never retries, and reports failures as
  * EtcdErrors.
  */
-import { Code } from '@coracle/etcd-protocol'
+import { Code, recognizeCopies } from '@coracle/etcd-protocol'
 import { EtcdError } from '@coracle/etcd-protocol/errors'
 import type { LocalMember } from './local-member.ts'
 import type { Method } from './methods.ts'
@@ -56,6 +56,10 @@ export interface Stream {
 
 /** The request failed before it reached a member. */
 export class NotSentError extends EtcdError {
+  static {
+    recognizeCopies(this, 'NotSentError')
+  }
+
   constructor(message: string) {
     super(Code.UNAVAILABLE, message)
   }

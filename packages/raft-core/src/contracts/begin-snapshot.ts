@@ -1,8 +1,13 @@
 import { isBytes, wrongType } from '../checks.ts'
+import { recognizeCopies } from '../copies.ts'
 import type { StateMachine } from './state-machine.ts'
 
 /** `snapshot` returned the wrong type. Unlike a failed read, this is never temporary. */
-export class SnapshotTypeError extends TypeError {}
+export class SnapshotTypeError extends TypeError {
+  static {
+    recognizeCopies(this, 'SnapshotTypeError')
+  }
+}
 
 export interface BegunSnapshot {
   readonly chunks: AsyncIterable<Uint8Array>
