@@ -48,6 +48,9 @@ catalogs:
     '@preact/signals':
       specifier: ^2.12.0
       version: 2.12.0
+    '@types/cross-spawn':
+      specifier: ^6.0.6
+      version: 6.0.6
     '@types/d3-hierarchy':
       specifier: ^3.1.7
       version: 3.1.7
@@ -99,6 +102,9 @@ catalogs:
     croner:
       specifier: ^11.2.0
       version: 11.2.0
+    cross-spawn:
+      specifier: ^7.0.6
+      version: 7.0.6
     d3-hierarchy:
       specifier: ^3.1.3
       version: 3.1.3
@@ -186,6 +192,9 @@ catalogs:
     publint:
       specifier: ^0.3.25
       version: 0.3.25
+    tar:
+      specifier: ^7.5.24
+      version: 7.5.24
     tsup:
       specifier: ^8.5.1
       version: 8.5.1
@@ -250,6 +259,9 @@ importers:
       croner:
         specifier: ^11.2.0
         version: 11.2.0
+      cross-spawn:
+        specifier: ^7.0.6
+        version: 7.0.6
       d3-hierarchy:
         specifier: ^3.1.3
         version: 3.1.3
@@ -686,6 +698,9 @@ importers:
       '@coracle/kv-state-machine':
         specifier: workspace:*
         version: link:../../packages/kv-state-machine
+      '@coracle/linearizability':
+        specifier: workspace:*
+        version: link:../../packages/linearizability
       '@coracle/raft-core':
         specifier: workspace:*
         version: link:../../packages/raft-core
@@ -728,6 +743,9 @@ importers:
       '@peculiar/asn1-x509':
         specifier: 'catalog:'
         version: 3.1.1(@peculiar/asn1-schema@3.1.1(asn1js@4.1.0))(asn1js@4.1.0)
+      '@types/cross-spawn':
+        specifier: 'catalog:'
+        version: 6.0.6
       '@types/damerau-levenshtein':
         specifier: 'catalog:'
         version: 1.0.2
@@ -743,6 +761,9 @@ importers:
       commander:
         specifier: 'catalog:'
         version: 14.0.3
+      cross-spawn:
+        specifier: 'catalog:'
+        version: 7.0.6
       damerau-levenshtein:
         specifier: 'catalog:'
         version: 1.0.8
@@ -1102,21 +1123,6 @@ importers:
         specifier: workspace:^
         version: link:../etcd-protocol
     devDependencies:
-      '@coracle/coordination':
-        specifier: workspace:*
-        version: link:../coordination
-      '@coracle/etcd-api':
-        specifier: workspace:*
-        version: link:../etcd-api
-      '@coracle/linearizability':
-        specifier: workspace:*
-        version: link:../linearizability
-      '@coracle/tables':
-        specifier: workspace:*
-        version: link:../tables
-      '@coracle/test-fixtures':
-        specifier: workspace:*
-        version: link:../test-fixtures
       '@coracle/tooling-test-support':
         specifier: workspace:*
         version: link:../../tooling/test-support
@@ -1353,9 +1359,6 @@ importers:
       '@coracle/simulator':
         specifier: workspace:*
         version: link:../simulator
-      '@coracle/tables':
-        specifier: workspace:*
-        version: link:../tables
       '@coracle/tooling-processes':
         specifier: workspace:*
         version: link:../../tooling/processes
@@ -1497,6 +1500,9 @@ importers:
       publint:
         specifier: 'catalog:'
         version: 0.3.25
+      tar:
+        specifier: 'catalog:'
+        version: 7.5.24
       tsup:
         specifier: 'catalog:'
         version: 8.5.1(@microsoft/api-extractor@7.61.0(@types/node@20.19.43))(@typescript/typescript6@6.0.2)(jiti@2.7.0)(postcss@8.5.33)(supports-color@8.1.1)(yaml@2.9.1)
@@ -3084,6 +3090,9 @@ packages:
 
   '@types/connect@3.4.38':
     resolution: {integrity: sha512-K6uROf1LD88uDQqJCktA4yzL1YYAK6NgfsI0v/mTgyPKWsX1CnJ0XPSDhViejru1GcRkLWb8RlzFYJRqGUbaug==}
+
+  '@types/cross-spawn@6.0.6':
+    resolution: {integrity: sha512-fXRhhUkG4H3TQk5dBhQ7m/JDdSNHKwR2BBia62lhwEIq9xGiQKLxd6LymNhn47SjXhsUEPmxi+PKw2OkW4LLjA==}
 
   '@types/d3-hierarchy@3.1.7':
     resolution: {integrity: sha512-tJFtNoYBtRtkNysX1Xq4sxtjK8YgoWUNpIiUee0/jHGRwqvzYxkq0hGVbbOGSz+JgFxxRu4K8nb3YpG3CMARtg==}
@@ -6577,6 +6586,10 @@ snapshots:
       assertion-error: 2.0.1
 
   '@types/connect@3.4.38':
+    dependencies:
+      '@types/node': 20.19.43
+
+  '@types/cross-spawn@6.0.6':
     dependencies:
       '@types/node': 20.19.43
 

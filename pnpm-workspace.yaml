@@ -26,6 +26,7 @@ catalog:
   # The next major version needs Node 22.
   '@photostructure/sqlite': ^1.2.1
   '@preact/signals': ^2.12.0
+  '@types/cross-spawn': ^6.0.6
   '@types/d3-hierarchy': ^3.1.7
   '@types/damerau-levenshtein': ^1.0.2
   '@types/express': ^5.0.0
@@ -46,6 +47,7 @@ catalog:
   # The next major version needs Node 22.
   commander: ^14.0.3
   croner: ^11.2.0
+  cross-spawn: ^7.0.6
   d3-hierarchy: ^3.1.3
   damerau-levenshtein: ^1.0.8
   # The next major version needs Node 22.
@@ -79,6 +81,7 @@ catalog:
   protobufjs: ^8.8.1
   protobufjs-cli: ^2.7.1
   publint: ^0.3.25
+  tar: ^7.5.24
   # The next major version needs Node 22.
   tsup: ^8.5.1
   turbo: ^2.11.14
@@ -115,8 +118,8 @@ publicHoistPattern:
   - 'typescript'
   - 'vitest'
 
-# The client libraries are tested against servers that depend on them. See apps/docs/design/tooling.md.
-ignoreWorkspaceCycles: true
+# Development dependencies count too, because turbo orders tasks by them.
+disallowWorkspaceCycles: true
 # A mistyped `--filter` must not report success.
 failIfNoMatch: true
 # Vitest already uses every core, and concurrent test runs would rebuild the server under each other.
@@ -126,8 +129,7 @@ workspaceConcurrency: 1
 verifyDepsBeforeRun: install
 pmOnFail: ignore
 # With shellEmulator, pnpm would exit on Ctrl-C before the script does.
-# Print only errors, so that a script's own summary is the last line.
-reporter: silent
+shellEmulator: false
 
 # Reject dependencies that do not support our minimum Node version.
 nodeVersion: 20.19.0

@@ -23,7 +23,7 @@ jobs:
         with:
           node-version: 20
           package-manager-cache: false
-      - run: npx -y pnpm@12 audit --audit-level moderate --reporter=default
+      - run: npx -y pnpm@12 audit --audit-level moderate
 
   list:
     runs-on: ubuntu-24.04

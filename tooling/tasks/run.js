@@ -7,7 +7,10 @@
  */
 import { resolve } from 'node:path'
 import { pathToFileURL } from 'node:url'
-import { build } from '@coracle/tooling-vitest/workspace'
+
+// A static import of a missing package would fail before the check could run.
+await import('./require-workspace.js')
+const { build } = await import('@coracle/tooling-vitest/workspace')
 
 const [file] = process.argv.slice(2)
 if (file === undefined) throw new TypeError('name the file of a program')

@@ -3,7 +3,7 @@
  * enabled.
  */
 import { execFileSync } from 'node:child_process'
-import { appendFileSync, cpSync, existsSync, mkdtempSync, readFileSync, rmSync } from 'node:fs'
+import { appendFileSync, cpSync, existsSync, mkdtempSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { ROOT } from '@coracle/tooling-vitest/workspace'
@@ -60,7 +60,7 @@ test.each([
     ['storage-memory#test', 'storage-memory#lint', 'replica#typecheck', 'server#build'],
   ],
   ['packages/etcd-protocol/src/index.ts', ['etcd-client#test', 'demo-scheduler#test']],
-  ['packages/grpc-server/src/index.ts', ['etcd-client#test', 'tables#test', 'sim#test']],
+  ['packages/grpc-server/src/index.ts', ['coordination#test', 'tables#test', 'sim#test']],
   ['packages/test-fixtures/src/tables/index.ts', ['tables#test', 'sim#build']],
   ['packages/test-clock/src/index.ts', ['cluster#test']],
   ['tooling/test-support/waiting.ts', ['transport-tcp#test', 'chaos#build']],
@@ -84,18 +84,6 @@ test("changing a test file does not trigger builds or other packages' tests", ()
   expect(tasks.filter((task) => keys.get(task) !== baseline.get(task))).toEqual([
     'storage-memory#test',
   ])
-})
-
-test('the inputs of test-fixtures are exactly its transitive dependencies', () => {
-  const read = (name: string, file: string) =>
-    readFileSync(join(copy, 'packages', name, file), 'utf8')
-  const reached = new Set(['test-fixtures'])
-  for (const name of reached)
-    for (const dependency in JSON.parse(read(name, 'package.json')).dependencies)
-      if (/^@coracle\/(?!tooling-)/.test(dependency)) reached.add(dependency.split('/')[1]!)
-  const lists = read('test-fixtures', 'turbo.json').matchAll(/packages\/\{(.*?)\}/g)
-  const inputs = [...lists].flatMap(([, names]) => names!.split(','))
-  expect(new Set(['test-fixtures', ...inputs])).toEqual(reached)
 })
 
 test('changing replica does not affect packages that do not use it', () => {

@@ -1,12 +1,12 @@
 /** Tests the terminal output of workspace scripts. */
 import { spawn } from 'node:child_process'
-import { cp, mkdtemp, readFile, rm, writeFile } from 'node:fs/promises'
+import { cp, mkdtemp, rm, writeFile } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { hasTerminals, isInstalled } from '@coracle/tooling-test-support'
 import { afterEach, beforeEach, expect, test } from 'vitest'
 
-const root = new URL('../../..', import.meta.url).pathname
+const root = join(import.meta.dirname, '../../..')
 const CTRL_C = '\u0003'
 
 // The test needs pnpm to install dependencies automatically, so remove the inherited variable that
@@ -16,19 +16,11 @@ const { pnpm_config_verify_deps_before_run: _, ...env } = process.env
 let workspace: string
 beforeEach(async () => {
   workspace = await mkdtemp(join(tmpdir(), 'coracle-terminal-'))
-  await cp(
-    join(root, 'tooling/tasks/installing.js'),
-    join(workspace, 'tooling/tasks/installing.js'),
-  )
   await cp(join(root, 'pnpm-workspace.yaml'), join(workspace, 'pnpm-workspace.yaml'))
-  const { scripts } = JSON.parse(await readFile(join(root, 'package.json'), 'utf8')) as {
-    scripts: Record<string, string>
-  }
-  const installing = { 'pnpm:devPreinstall': scripts['pnpm:devPreinstall'] }
   const manifest = { name: 'terminal', private: true, type: 'module' }
   await writeFile(
     join(workspace, 'package.json'),
-    JSON.stringify({ ...manifest, scripts: { ...installing, slow: 'node slow.js' } }),
+    JSON.stringify({ ...manifest, scripts: { slow: 'node slow.js' } }),
   )
   await writeFile(
     join(workspace, 'slow.js'),
@@ -67,6 +59,6 @@ test.runIf(canTry)(
   'pnpm reports that it is installing dependencies, and lets a script shut down gracefully after Ctrl-C',
   async () => {
     const shown = await interrupted('pnpm slow', 'is running')
-    expect(shown).toMatch(/^Installing .*\r\nis running\r\n\^C.*has stopped\r\n/s)
+    expect(shown).toMatch(/Done in .*\r\nis running\r\n\^C.*has stopped\r\n/s)
   },
 )

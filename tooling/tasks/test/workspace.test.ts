@@ -5,7 +5,7 @@ import { expect, test } from 'vitest'
 import { parse } from 'yaml'
 import { libraries as findLibraries } from '../libraries.js'
 
-const root = new URL('../../..', import.meta.url).pathname
+const root = join(import.meta.dirname, '../../..')
 
 interface Manifest {
   readonly name: string
@@ -34,6 +34,8 @@ test('every TypeScript package has the standard scripts', () => {
       'lint',
       'typecheck',
       ...(isBuilt ? ['build'] : []),
+      // Otherwise, `pnpm pack` omits the build or packs a stale one.
+      ...(published.includes(folder) ? ['prepack'] : []),
       ...(hasLongTests ? ['test:long'] : []),
     ]
       .filter((script) => manifest.scripts?.[script] === undefined)

@@ -9,11 +9,13 @@ import {
   type TableDefinition,
   TablesError,
   type TransactionTables,
+  typed,
 } from '@coracle/tables'
 import {
   mayWrite,
   type Output,
-  ROWS,
+  type Row,
+  ROW_INDEXES,
   runSteps,
   type Step,
   toOutput,
@@ -33,17 +35,22 @@ import { type HeldLock, stealLock } from './lock.ts'
 import type { World } from './world.ts'
 import type { Writes } from './writes.ts'
 
-type ByNumber<Row> = TableDefinition<{ key: number; row: Row; input: Row; indexes: {} }>
+type ByNumber<Value, Indexes extends {} = {}> = TableDefinition<{
+  key: number
+  row: Value
+  input: Value
+  indexes: Indexes
+}>
 
 const TABLES: {
-  readonly rows: typeof ROWS
+  readonly rows: ByNumber<Row, typeof ROW_INDEXES>
   readonly log: ByNumber<LogRow>
   readonly done: ByNumber<number>
   readonly tokens: TableDefinition<{ key: string; row: number; input: number; indexes: {} }>
   readonly padding: ByNumber<string>
   readonly jobs: QueueDefinition<number>
 } = {
-  rows: ROWS,
+  rows: table({ key: typed<number>(), schema: typed<Row>(), indexes: ROW_INDEXES }),
   log: table<LogRow, number>(),
   done: table<number, number>(),
   tokens: table<number>(),

@@ -7,14 +7,17 @@ import { ClientError, Code, type EtcdClient } from '@coracle/etcd-client'
 import { checkLinearizability, type Model, type Operation } from '@coracle/linearizability'
 import {
   type Output,
-  ROWS,
+  type Row,
+  ROW_INDEXES,
   type Rows,
   runOnModel,
   runSteps,
   type Step,
   toOutput,
 } from '@coracle/test-fixtures/tables'
-import { database } from '../../src/index.ts'
+import { database, table, typed } from '../../src/index.ts'
+
+const ROWS = table({ key: typed<number>(), schema: typed<Row>(), indexes: ROW_INDEXES })
 
 const MODEL: Model<Rows, readonly Step[], Output> = {
   initial: new Map(),

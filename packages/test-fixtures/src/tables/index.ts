@@ -1,7 +1,7 @@
 export { pretendFull } from './full.ts'
 export { type Output, type Rows, runOnModel } from './model.ts'
-export { ROWS, runSteps, toOutput } from './program.ts'
-export { AUDIT, FILL, mayWrite, newRow, randomSteps, type Step } from './steps.ts'
+export { ROW_INDEXES, runSteps, toOutput } from './program.ts'
+export { AUDIT, FILL, mayWrite, newRow, randomSteps, type Row, type Step } from './steps.ts'
 export {
   type Backup,
   type Member,

@@ -1,38 +1,38 @@
-/** Runs generated test transactions against a real database. */
-import {
-  type OpenDatabase,
-  table,
-  type TableDefinition,
-  TablesError,
-  type TransactionTables,
-  typed,
-} from '@coracle/tables'
+/**
+ * Runs generated test transactions against a real database. It declares the types that it needs,
+ * because importing `@coracle/tables`, whose tests use this package, would create a cycle.
+ */
 import type { Output } from './model.ts'
 import { keysRead, mayWrite, PAGE_ITEMS, type Row, rowsWritten, type Step } from './steps.ts'
 
-export const ROWS: TableDefinition<{
-  key: number
-  row: Row
-  input: Row
-  indexes: {
-    byColor: { on: ['color'] }
-    byBadge: { on: ['badge']; unique: true }
-    byItem: { on: [{ path: readonly ['log']; each: true }] }
-  }
-}> = table({
-  key: typed<number>(),
-  schema: typed<Row>(),
-  indexes: {
-    byColor: { on: ['color'] },
-    byBadge: { on: ['badge'], unique: true },
-    byItem: { on: [{ path: ['log'], each: true }] },
-  },
-})
+/** The indexes that the `rows` table must have. */
+export const ROW_INDEXES = {
+  byColor: { on: ['color'] },
+  byBadge: { on: ['badge'], unique: true },
+  byItem: { on: [{ path: ['log'], each: true }] },
+} as const
 
-type Tables = { readonly rows: typeof ROWS }
+interface Tables {
+  readonly rows: {
+    get(key: number): Promise<Row | null | undefined>
+    put(key: number, row: Row): void
+    delete(key: number): void
+    list(range: object): Promise<unknown>
+    count(range: object): Promise<number>
+    readonly byColor: { list(color: Row['color']): Promise<unknown> }
+    readonly byBadge: { get(badge: NonNullable<Row['badge']>): Promise<unknown> }
+    readonly byItem: {
+      page(prefix: [], range: object): Promise<{ readonly rows: unknown }>
+      count(prefix: [], range: object): Promise<number>
+    }
+  }
+}
 
 export interface StepContext {
-  readonly db: Pick<OpenDatabase<Tables>, 'transaction' | 'read'>
+  readonly db: {
+    transaction<Result>(body: (tables: Tables) => Promise<Result>, options: object): Promise<Result>
+    read<Result>(body: (tables: object) => Promise<Result>, options: object): Promise<Result>
+  }
   /**
    * Called when the transaction reaches a `pause` step. The transaction continues when the promise
    * resolves.
@@ -55,7 +55,7 @@ class StepError extends Error {
 }
 
 export async function runSteps(
-  tx: TransactionTables<Tables>,
+  tx: Tables,
   steps: readonly Step[],
   context: StepContext,
 ): Promise<Output> {
@@ -95,13 +95,13 @@ export async function runSteps(
  */
 export function toOutput(error: unknown): Output {
   if (error instanceof StepError) return error.output
-  if (error instanceof TablesError && error.code === 'UNIQUE_VIOLATION') return 'duplicate'
+  if (error instanceof Error && 'code' in error && error.code === 'UNIQUE_VIOLATION')
+    return 'duplicate'
   throw error
 }
 
 function runNested(steps: readonly Step[], context: StepContext, within?: object): Promise<Output> {
-  const body = (tables: object): Promise<Output> =>
-    runSteps(tables as TransactionTables<Tables>, steps, context)
+  const body = (tables: object): Promise<Output> => runSteps(tables as Tables, steps, context)
   const { db, consistency = 'linearizable' } = context
   return (
     mayWrite(steps) ? db.transaction(body, { within }) : db.read(body, { within, consistency })

@@ -9,7 +9,7 @@ import { certify } from '@coracle/tooling-test-support/certificates'
 import { PRODUCTS } from '@coracle/test-fixtures/targets'
 import { captureWarnings } from '@coracle/tooling-test-support/warnings'
 import { expect, onTestFinished, test, vi } from 'vitest'
-import { type ClientTls, Code, etcdClient } from '../src/index.ts'
+import { type ClientTls, Code, etcdClient } from '@coracle/etcd-client'
 
 function writeTemporary(content: string): string {
   const directory = mkdtempSync(join(tmpdir(), 'coracle-tls-'))

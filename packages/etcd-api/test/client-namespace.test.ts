@@ -1,10 +1,8 @@
 /** Compares a namespaced client's view with that of an unrestricted client. */
-import { coordination } from '@coracle/coordination'
-import { type EmbeddedServer, startServer } from '@coracle/etcd-api'
+import { etcdClient, type EtcdClient, type Keys } from '@coracle/etcd-client'
 import { fromBigInt } from '@coracle/etcd-protocol'
-import { database, table } from '@coracle/tables'
 import { afterAll, beforeAll, beforeEach, describe, expect, test } from 'vitest'
-import { etcdClient, type EtcdClient, type Keys } from '../src/index.ts'
+import { type EmbeddedServer, startServer } from '../src/index.ts'
 
 /** Keys adjacent to the namespace, and keys that an unprefixed request would match. */
 const OUTSIDE = ['\0', 'a', 'app', 'app/', 'app0', 'b', 'z']
@@ -128,19 +126,5 @@ describe.each([
       () => app.raw.call('coracle.Inspection/Activity'),
     ])
       await expect(call()).rejects.toThrow('use a client without a namespace')
-  })
-
-  test('supports locks and tables in a namespace', async () => {
-    await coordination(app).lock('job', async ({ held }) => {
-      expect((await app.txn({ compare: [held] })).succeeded).toBe(true)
-      const fromOutside = coordination(whole, { prefix: 'app/' })
-      expect(await fromOutside.tryLock('job', () => {})).toEqual({ acquired: false })
-    })
-    const tables = { counts: table<number>() }
-    await using inside = database(app, { prefix: 'db/', tables })
-    await inside.transaction(({ counts }) => counts.put('visits', 1))
-    await using outside = database(whole, { prefix: 'app/db/', tables })
-    for (const db of [inside, outside])
-      expect(await db.read(({ counts }) => counts.get('visits'))).toBe(1)
   })
 })

@@ -8,7 +8,7 @@ import {
 import { TARGETS } from '@coracle/test-fixtures/targets'
 import { until } from '@coracle/tooling-test-support'
 import { expect, test } from 'vitest'
-import { ClientError, type EtcdClient, type Pair } from '../src/index.ts'
+import { ClientError, type EtcdClient, type Pair } from '@coracle/etcd-client'
 
 const KEYS = { prefix: 'register/' }
 const WORKERS = 4

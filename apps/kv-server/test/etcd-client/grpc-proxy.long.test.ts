@@ -7,7 +7,7 @@ import { type EmbeddedServer, startServer } from '@coracle/etcd-api'
 import { type GrpcProxy, startGrpcProxy } from '@coracle/test-fixtures/targets'
 import { isInstalled } from '@coracle/tooling-test-support'
 import { afterAll, beforeAll, describe, expect, test } from 'vitest'
-import { Code, etcdClient, type EtcdClient } from '../src/index.ts'
+import { Code, etcdClient, type EtcdClient } from '@coracle/etcd-client'
 
 describe.runIf(isInstalled('etcd'))('behind etcd grpc-proxy', () => {
   let directory: string

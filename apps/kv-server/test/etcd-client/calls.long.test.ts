@@ -10,7 +10,7 @@ import {
 } from '@coracle/test-fixtures/targets'
 import { concurrently, freePorts, until } from '@coracle/tooling-test-support'
 import { afterAll, beforeAll, beforeEach, describe, expect, test } from 'vitest'
-import { Code, etcdClient, type EtcdClient, type Pair, type WatchBatch } from '../src/index.ts'
+import { Code, etcdClient, type EtcdClient, type Pair, type WatchBatch } from '@coracle/etcd-client'
 
 const keysOf = (pairs: readonly Pair[]): string[] => pairs.map(({ keyText }) => keyText)
 

@@ -6,7 +6,7 @@ import dns from 'node:dns'
 import { once } from 'node:events'
 import { createServer as createHttp2Server } from 'node:http2'
 import { type AddressInfo, createServer, type Socket } from 'node:net'
-import { expect, onTestFinished, test, vi } from 'vitest'
+import { beforeEach, expect, onTestFinished, test, vi } from 'vitest'
 import { etcdClient, type EtcdClientOptions } from '../src/index.ts'
 import { framed } from '../src/network/framing.ts'
 
@@ -14,6 +14,8 @@ type Kind = 'serves' | 'hangs' | 'has no leader' | 'is down' | 'hangs up'
 
 const GRPC = { ':status': 200, 'content-type': 'application/grpc' }
 const NO_LEADER = { ...GRPC, 'grpc-status': '14', 'grpc-message': 'etcdserver: no leader' }
+
+beforeEach(({ skip }) => skip(process.platform === 'darwin', 'macOS has one loopback address'))
 
 /**
  * Member `i` listens on 127.0.1.`i + 1`. The current value of `kinds[i]` controls its behaviour.
