@@ -33,8 +33,7 @@ export function anchorsOf(page) {
  * @param {string} page
  */
 export function findInstallLines(page) {
-  const unwrapped = page.replaceAll(/ \\\n +/g, ' ')
-  return [...unwrapped.matchAll(/^npm install .*\$\(.* vendor (.+)\)(.*)/gm)].map(
+  return [...page.matchAll(/^npm install .*\$\(.* vendor (.+)\)(.*)/gm)].map(
     ([command, ours = '', others = '']) => ({
       command,
       ours: ours.split(' ').map((name) => `@coracle/${name}`),

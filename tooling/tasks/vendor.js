@@ -1,6 +1,6 @@
 /**
- * `pnpm -C ../coracle vendor NAME...` writes a standalone tarball of each package to the calling
- * project's `vendor` directory.
+ * `pnpm -C ../coracle vendor NAME...` writes a tarball of each package and of its Coracle
+ * dependencies to the calling project's `vendor` directory.
  *
  * It prints only package specifiers, for use in command substitution:
  * `npm install $(pnpm -C ../coracle vendor tables)`.
@@ -10,6 +10,7 @@ import { build } from '@coracle/tooling-vitest/workspace'
 import { publicPackages } from './libraries.js'
 import { withPacker } from './packing/pack.js'
 import { addToVendor } from './packing/vendor-folder.js'
+import { vendorPackages } from './packing/vendor-project.js'
 
 const packages = publicPackages()
 const shortNames = [...packages.keys()].map((name) => name.replace('@coracle/', ''))
@@ -22,20 +23,17 @@ if (asked.length === 0 || unknown.length > 0) {
   process.exit(2)
 }
 
-const names = asked.map((name) => `@coracle/${name}`)
-const folders = names.map((name) => packages.get(name).folder)
-if (!build(folders)) process.exit(1)
-
 // pnpm runs scripts in the workspace and sets INIT_CWD to the caller's directory.
-const vendor = join(process.env.INIT_CWD ?? '.', 'vendor')
-const specifiers = await withPacker(packages, (packer) =>
-  Promise.all(
-    names.map(async (name) => {
-      const file = await addToVendor(await packer.standalone(name), vendor)
-      // Yarn 4 requires the `name@` prefix before `file:`. Other package managers accept both
-      // forms.
-      return `${name}@file:./vendor/${file}`
-    }),
-  ),
-)
+const project = process.env.INIT_CWD ?? '.'
+const requested = asked.map((name) => `@coracle/${name}`)
+const { specifiers, updated } = await vendorPackages(project, { packages, requested, pack })
+if (updated.length > 0) console.error(`Updated in package.json: ${updated.join(', ')}`)
 console.log(specifiers.join('\n'))
+
+function pack(names) {
+  if (!build(names.map((name) => packages.get(name).folder))) process.exit(1)
+  const vendor = join(project, 'vendor')
+  return withPacker(packages, (packer) =>
+    Promise.all(names.map(async (name) => addToVendor(await packer.vendored(name), vendor))),
+  )
+}

@@ -1,8 +1,9 @@
 /** Helpers for npm tarballs, which are .tgz files containing a `package` directory. */
 import { execFile } from 'node:child_process'
 import { readdirSync, readFileSync, statSync, writeFileSync } from 'node:fs'
-import { dirname, join, resolve } from 'node:path'
+import { basename, dirname, join, resolve } from 'node:path'
 import { promisify } from 'node:util'
+import * as tar from 'tar'
 
 export function readManifest(folder) {
   return JSON.parse(readFileSync(join(folder, 'package.json'), 'utf8'))
@@ -34,7 +35,16 @@ export function archiveName(content, ...suffixes) {
  * ownership.
  */
 export async function compress(folder, archive) {
-  await promisify(execFile)('pnpm', ['--dir', folder, 'pack', '--out', resolve(archive)])
+  // The package is already built, and its `prepack` script would rebuild it while others read it.
+  await pnpm('--dir', folder, '--config.ignore-scripts=true', 'pack', '--out', resolve(archive))
+}
+
+/** Prefers the pnpm that runs this script. On Windows, the PATH may have only a shim for shells. */
+function pnpm(...args) {
+  const { npm_execpath: path = '' } = process.env
+  const program = basename(path).startsWith('pn') ? path : 'pnpm'
+  const run = promisify(execFile)
+  return /\.[cm]?js$/.test(program) ? run(process.execPath, [program, ...args]) : run(program, args)
 }
 
 /**
@@ -42,6 +52,6 @@ export async function compress(folder, archive) {
  * package.
  */
 export async function extract(archive) {
-  await promisify(execFile)('tar', ['-xzf', archive, '-C', dirname(archive)])
+  await tar.extract({ file: archive, cwd: dirname(archive), strict: true })
   return join(dirname(archive), 'package')
 }

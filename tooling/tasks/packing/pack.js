@@ -1,16 +1,18 @@
 /**
- * Packs built workspace packages for distribution, in two forms:
+ * Packs built workspace packages for distribution, in three forms:
  *
  * - Published: for a registry. Other Coracle packages are regular dependencies.
- * - Standalone: for a tarball or git branch. Other Coracle packages are bundled.
+ * - Vendored: for a project's `vendor` directory. Other Coracle packages are peer dependencies.
+ * - Standalone: for a git branch. Other Coracle packages are bundled.
  */
-import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
+import { cpSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { compress, extract, listFiles, readManifest, writeManifest } from './archive.js'
 import { addCommonJs } from './commonjs.js'
+import { withDependencies, withOwnPeers } from './dependencies.js'
 import { linksToSource, readOrigin } from './origin.js'
-import { ownDependencies, writeStandalone } from './standalone.js'
+import { writeStandalone } from './standalone.js'
 
 /**
  * Creates a packer and passes it to the `use` callback. The packer's methods write a package to a
@@ -28,13 +30,17 @@ export async function withPacker(packages, use) {
     return packed.get(name)
   }
 
-  function neededBy(name) {
-    const direct = ownDependencies(packages.get(name).manifest)
-    return [...new Set([...direct, ...direct.flatMap(neededBy)])]
+  async function vendored(name) {
+    const target = join(newFolder(), 'package')
+    cpSync(await published(name), target, { recursive: true })
+    writeManifest(target, withOwnPeers(readManifest(target)))
+    return target
   }
 
   async function standalone(name) {
-    const [content, ...needed] = await Promise.all([name, ...neededBy(name)].map(published))
+    const [content, ...needed] = await Promise.all(
+      withDependencies(packages, [name]).map(published),
+    )
     if (needed.length === 0) return content
     const target = join(newFolder(), 'package')
     writeStandalone(content, { needed, target })
@@ -42,11 +48,11 @@ export async function withPacker(packages, use) {
   }
 
   try {
-    return await use({ published, standalone })
+    return await use({ published, vendored, standalone })
   } finally {
     // Wait for pending pack operations, which may still be writing after a failure.
     await Promise.allSettled(packed.values())
-    rmSync(scratch, { recursive: true })
+    rmSync(scratch, { recursive: true, maxRetries: 5 })
   }
 }
 

@@ -8,19 +8,14 @@
 import { cpSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs'
 import { dirname, join, posix } from 'node:path'
 import { listFiles, readManifest, writeManifest } from './archive.js'
+import { SCOPE } from './dependencies.js'
 
-const SCOPE = '@coracle/'
 /**
  * Matches `@coracle/` imports, except in comments. Code can follow a block comment on the same line.
  * Captures the package name and the subpath.
  */
 const IMPORT =
   /(?<=\b(?:from |import |import\(|require\()['"])(?<!^\s*(?:\/\/.*|(?=\/?\*)(?:(?!\*\/).)*))(@coracle\/[\w-]+)([^'"]*)/gm
-
-/** Lists a manifest's `@coracle/` dependencies. */
-export function ownDependencies({ dependencies = {} }) {
-  return Object.keys(dependencies).filter((name) => name.startsWith(SCOPE))
-}
 
 /**
  * Copies a library from the `content` directory to `target` and bundles its Coracle dependencies.

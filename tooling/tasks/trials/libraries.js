@@ -5,7 +5,7 @@ import { join } from 'node:path'
 import { findBlocks, findInstallLines } from '../markdown.js'
 import { readManifest } from '../packing/archive.js'
 import { commitToBranch, git } from '../packing/branch.js'
-import { ownDependencies } from '../packing/standalone.js'
+import { ownDependencies } from '../packing/dependencies.js'
 import { MAIN_EXAMPLES, REPLICA_EXAMPLE, runExample } from './examples.js'
 import { newProject } from './home.js'
 
