@@ -107,7 +107,7 @@ function sourcesOfWorkspace() {
     const { name, exports, private: isPrivate } = manifestIn(join(packages, folder))
     if (isPrivate) return []
     return Object.entries(exports).map(([path, target]) => [
-      join(name, path),
+      name + path.slice(1),
       join(packages, folder, target['@coracle/source']),
     ])
   })

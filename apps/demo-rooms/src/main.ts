@@ -1,6 +1,13 @@
 /** Launches three processes. The chat service itself is in member.ts. */
 import { join } from 'node:path'
-import { INITIAL_MEMBERS, launch, type LocalCluster, supervise } from '@coracle/demo-kit'
+import {
+  CURL,
+  INITIAL_MEMBERS,
+  KILL,
+  launch,
+  type LocalCluster,
+  supervise,
+} from '@coracle/demo-kit'
 import { runScripted } from './scripted.ts'
 
 await launch({
@@ -18,18 +25,18 @@ async function runInteractive(cluster: LocalCluster): Promise<void> {
   const [first, second, third] = INITIAL_MEMBERS.map((id) => cluster.url(id))
   console.log(`
 In another terminal, write to two new rooms, and read from another process:
-  curl ${first}/rooms/lobby -d 'Hello'
-  curl ${second}/rooms/night%20owls -d 'Anyone awake?'
-  curl ${third}/rooms/lobby
-  curl ${third}/rooms
+  ${CURL} ${first}/rooms/lobby -d 'Hello'
+  ${CURL} ${second}/rooms/night%20owls -d 'Anyone awake?'
+  ${CURL} ${third}/rooms/lobby
+  ${CURL} ${third}/rooms
 
 Crash a process, and write again:
-  kill -9 ${cluster.processes.get('n1')?.pid}
-  curl ${second}/rooms/lobby -d 'Still here'
+  ${KILL} ${cluster.processes.get('n1')?.pid}
+  ${CURL} ${second}/rooms/lobby -d 'Still here'
 
 Delete a room, and look at a process:
-  curl -X DELETE ${second}/rooms/lobby
-  curl ${third}/status
+  ${CURL} -X DELETE ${second}/rooms/lobby
+  ${CURL} ${third}/status
 
 Press Ctrl-C to stop the cluster and delete its data.`)
   await Promise.all(INITIAL_MEMBERS.map((id) => supervise(cluster, id)))

@@ -1,9 +1,10 @@
 /** Spawns the child process for `lock` and `watch`. */
-import { spawn } from 'node:child_process'
 import { once } from 'node:events'
 import { accessSync, constants as access } from 'node:fs'
 import { constants } from 'node:os'
 import { delimiter, join } from 'node:path'
+// Unlike Node's own function, this can run the `.cmd` files of Windows, such as npm.
+import spawn from 'cross-spawn'
 import { IS_ON_TERMINAL } from '../base/terminal/hang-up.ts'
 
 export interface Child {

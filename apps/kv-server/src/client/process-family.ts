@@ -43,6 +43,9 @@ export function processTree(pid: number): ProcessFamily {
   const known = new Set([pid])
   return {
     kill(signal) {
+      // Windows has no signals. It can only terminate a tree, and only while its root is running.
+      if (process.platform === 'win32' && signal !== 0 && known.has(pid) && kill(pid, 0))
+        spawnSync('taskkill', ['/F', '/T', '/PID', String(pid)])
       const parents = listParents()
       // Set iteration also visits items added during the loop.
       for (const member of known) {

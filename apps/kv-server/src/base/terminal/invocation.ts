@@ -13,5 +13,13 @@ export function invocation(program: string = process.argv[1] ?? ''): string {
     .some(
       (directory) => !directory.includes('node_modules') && existsSync(join(directory, 'coracle')),
     )
-  return isInstalled ? 'coracle' : `${quoted(process.argv0)} ${quoted(program)}`
+  if (isInstalled) return 'coracle'
+  const command = `${quoted(process.argv0)} ${quoted(program)}`
+  // Without its call operator, PowerShell treats a quoted program as a string.
+  return process.platform === 'win32' && command.startsWith("'") ? `& ${command}` : command
+}
+
+/** Returns the shell command that sets an environment variable. `value` must need no escaping. */
+export function assignment(name: string, value: string): string {
+  return process.platform === 'win32' ? `$env:${name} = '${value}'` : `export ${name}=${value}`
 }

@@ -6,7 +6,7 @@ import { Command, InvalidArgumentError, Option } from 'commander'
 import { toUsageError, UsageError } from '../../base/arguments/usage.ts'
 import { describeSystemError } from '../../base/log/explain.ts'
 import { colors } from '../../base/terminal/colors.ts'
-import { invocation } from '../../base/terminal/invocation.ts'
+import { assignment, invocation } from '../../base/terminal/invocation.ts'
 import { stopSignal } from '../../base/terminal/stop-signal.ts'
 import { addressOf, type ClusterPlan, planCluster, takenPort } from '../processes/index.ts'
 import { startLocalCluster } from './cluster.ts'
@@ -167,7 +167,9 @@ async function showUntil(
     if (screen.isLive) screen.show(renderTable(rows))
     if (hasJustBecomeReady) screen.say(greeting)
     if (hasJustBecomeReady && rows.some(({ role }) => role === 'running'))
-      screen.say('Authentication is enabled, so also export ETCDCTL_USER=root:PASSWORD.\n')
+      screen.say(
+        `Authentication is enabled, so also run: ${assignment('ETCDCTL_USER', 'root:PASSWORD')}\n`,
+      )
     if (isReady) screen.show(renderTable(rows))
     await setTimeout(REFRESH_MS, undefined, { signal }).catch(() => {})
   }
@@ -192,18 +194,19 @@ function eventsTo(screen: Screen): Parameters<typeof startLocalCluster>[0]['even
 }
 
 function quickStart({ dataDir }: Options, { members }: ClusterPlan, program: string): string {
-  const endpoints = colors.cyan(`ETCDCTL_ENDPOINTS=${members.map(addressOf).join(',')}`)
+  const endpoints = assignment('ETCDCTL_ENDPOINTS', members.map(addressOf).join(','))
+  const kill = process.platform === 'win32' ? 'Stop-Process' : 'kill -9'
   const client = invocation(program)
   return `
 ${colors.bold('Coracle is ready.')} Every member serves the etcd v3 API and works with etcdctl. In another terminal:
 
-  export ${endpoints}
+  ${colors.cyan(endpoints)}
   ${client} put greeting hello
   ${client} get greeting
   ${client} status
 
 The console is at ${colors.cyan(`http://${members.map(addressOf)[0]}/console`)}
-To see a failover, kill the leader (kill -9 <its PID>). Logs are in ${shortPath(dataDir)}/*.log.
+To see a failover, kill the leader (${kill} <its PID>). Logs are in ${shortPath(dataDir)}/*.log.
 Ctrl-C stops all members. Their data is kept for the next start.
 `
 }
