@@ -2,6 +2,7 @@
  * Checks each package for import cycles and layering violations. Type-only and dynamic imports are
  * checked too.
  */
+import { realpathSync } from 'node:fs'
 import { posix } from 'node:path'
 import { cruise } from 'dependency-cruiser'
 
@@ -54,7 +55,8 @@ const ORDERS = {
  */
 export async function findWrongImports(baseDir, sources) {
   const { output } = await cruise(sources, {
-    baseDir,
+    // Imports resolve to real paths, so no rule would match below a symbolic link.
+    baseDir: realpathSync(baseDir),
     includeOnly: '^(packages|apps)/[^/]+/src/',
     tsPreCompilationDeps: true,
     skipAnalysisNotInRules: true,

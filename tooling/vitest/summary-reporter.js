@@ -3,11 +3,12 @@ import { ROOT } from './workspace.js'
 
 /**
  * Prints `N passed, N failed` as the last line of a test run, followed by `, N skipped` if any tests
- * were skipped. Hook failures, import errors and unhandled errors count as failures. In CI, it first
- * lists the slowest test files.
+ * were skipped. Hook failures, import errors and unhandled errors count as failures. It also prints the
+ * progress, each skipped test with its reason and, in CI, the slowest test files.
  */
 export default class SummaryReporter {
   #counts = { passed: 0, failed: 0, skipped: 0 }
+  #files = { finished: 0, total: 0 }
 
   onInit() {
     process.once('exit', (code) => {
@@ -20,6 +21,17 @@ export default class SummaryReporter {
     })
   }
 
+  onTestRunStart(specifications) {
+    this.#files = { finished: 0, total: specifications.length }
+  }
+
+  onTestModuleEnd() {
+    this.#files.finished += 1
+    const { finished, total } = this.#files
+    if (finished % PROGRESS_FILES === 0 || finished === total)
+      console.log(`Progress: ${finished} of ${total} test files`)
+  }
+
   onTestRunEnd(modules, unhandledErrors) {
     this.#counts = { passed: 0, failed: unhandledErrors.length, skipped: 0 }
     for (const module of modules) countModule(module, this.#counts)
@@ -28,6 +40,7 @@ export default class SummaryReporter {
   }
 }
 
+const PROGRESS_FILES = 10
 const SLOWEST_FILES = 15
 
 function printSlowest(modules) {
@@ -43,19 +56,21 @@ function printSlowest(modules) {
 }
 
 function countModule(module, counts) {
-  // Tests are skipped when a required program is missing. CI installs all required programs, so it
-  // treats a skipped test as a failure.
+  // Tests are skipped when a program or a feature of the platform is missing. CI on Linux has them
+  // all, so it treats a skipped test as a failure.
   const maySkip = !process.env.CORACLE_ALL_TESTS
   const before = counts.failed
   counts.failed += module.errors().length
   for (const suite of module.children.allSuites()) counts.failed += suite.errors().length
   for (const test of module.children.allTests()) {
-    const { state } = test.result()
+    const { state, note } = test.result()
     if (state === 'passed') counts.passed += 1
     else if (state === 'skipped' && maySkip) counts.skipped += 1
     else counts.failed += 1
     if (state === 'skipped' && !module.project.config.testNamePattern)
-      console.log(`not run: ${module.project.name} ${module.relativeModuleId} > ${test.fullName}`)
+      console.log(
+        `not run: ${module.project.name} ${module.relativeModuleId} > ${test.fullName}${note ? ` (${note})` : ''}`,
+      )
   }
   if (module.state() === 'failed' && counts.failed === before) counts.failed += 1
 }

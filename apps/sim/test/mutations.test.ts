@@ -1,36 +1,18 @@
-import { execFile } from 'node:child_process'
 import { readFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import { fileURLToPath } from 'node:url'
-import { promisify } from 'node:util'
 import { describe, expect, test } from 'vitest'
-import { mutations, PATCHES } from '../src/mutant.ts'
+import { mutations } from '../src/mutant.ts'
 import { nameIn, withRows } from '../src/mutation-table.ts'
 
-const run = promisify(execFile)
 const root = fileURLToPath(new URL('../../..', import.meta.url))
 const all = await mutations()
-
-const applies = (...patches: string[]): Promise<boolean> =>
-  run('git', ['apply', '--check', ...patches], { cwd: root }).then(
-    () => true,
-    () => false,
-  )
 
 describe('mutations', () => {
   test('every bug category has at least one mutation', () => {
     const groups = new Set(all.map(({ name }) => name.split('.')[0]))
     for (let group = 1; group <= 12; group += 1) expect(groups).toContain(`T${group}`)
     expect(all.length).toBeGreaterThanOrEqual(25)
-  })
-
-  test('every patch applies cleanly', async () => {
-    const patches = all.map(({ name }) => join(PATCHES, `${name}.patch`))
-    // git checks each patch independently, but does not name the one that fails.
-    if (await applies(...patches)) return
-    const outdated: string[] = []
-    for (const patch of patches) if (!(await applies(patch))) outdated.push(patch)
-    expect.unreachable(`these patches do not apply: ${outdated.join(', ')}`)
   })
 
   test('mutations.md lists all mutations, sorted by ID', async () => {

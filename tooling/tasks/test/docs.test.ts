@@ -1,21 +1,27 @@
-import { execFileSync } from 'node:child_process'
 import { existsSync, readdirSync, readFileSync } from 'node:fs'
-import { dirname, join } from 'node:path'
+import { dirname, join } from 'node:path/posix'
+import { ROOT } from '@coracle/tooling-vitest/workspace'
 import { expect, test } from 'vitest'
 import { libraries, publicPackages } from '../libraries.js'
 import { anchorsOf, findInstallLines, linksOf } from '../markdown.js'
 
-const root = new URL('../../..', import.meta.url).pathname
+const root = ROOT.replaceAll('\\', '/')
 const core = 'packages/raft-core/src'
 const read = (file: string): string => readFileSync(join(root, file), 'utf8')
 
-/** Tracked and untracked Markdown files, excluding files ignored by git. */
-const pages = execFileSync('git', ['ls-files', '-co', '--exclude-standard', '*.md'], {
-  cwd: root,
-  encoding: 'utf8',
-})
-  .split('\n')
-  .filter((page) => page !== '' && existsSync(join(root, page)))
+/** Lists the files that are not generated. A downloaded copy cannot ask git. */
+function listFiles(directory: string): string[] {
+  return readdirSync(join(root, directory), { withFileTypes: true })
+    .filter(({ name }) => !/^(\.(?!changeset|github)|(node_modules|dist)$)/.test(name))
+    .flatMap((entry) => {
+      const path = join(directory, entry.name)
+      if (/^apps\/docs\/(api|public|repository)$/.test(path)) return []
+      return entry.isDirectory() ? listFiles(path) : [path]
+    })
+}
+
+const files = listFiles('.')
+const pages = files.filter((file) => file.endsWith('.md'))
 
 function leadsSomewhere(page: string, link: string): boolean {
   const [path = '', anchor] = link.split('#')
@@ -90,6 +96,10 @@ test('the documented install commands include every public Coracle package and n
   expect(new Set(named)).toEqual(new Set(publicPackages(root).keys()))
 })
 
+test('install commands have no line continuation, which differs between shells', () => {
+  expect(pages.filter((page) => /^npm install .*\\$/m.test(read(page)))).toEqual([])
+})
+
 test('the package table lists every library', () => {
   const links = linksOf(read('apps/docs/start/choosing.md'))
   for (const { folder } of libraries(root)) expect(links).toContain(`../../../${folder}`)
@@ -98,12 +108,10 @@ test('the package table lists every library', () => {
 test('messages quoted in the troubleshooting guide exist in the source', () => {
   const [symptoms = ''] = read('apps/docs/operate/troubleshooting.md').split('## High latency')
   const texts = symptoms.match(/(?<=^\| (`[^`]+`, )?`)[^`]+/gm)!
-  const sources = ['apps/kv-server/src', 'packages/*/src/*']
-  // Let each space also match a hyphen, because some log messages appear in the source only as
-  // hyphenated event names.
-  const patterns = texts.flatMap((text) => ['-e', text.replaceAll(' ', '[ -]')])
-  const found = execFileSync('git', ['grep', '-ho', ...patterns, '--', ...sources], { cwd: root })
-  for (const text of texts) expect(String(found).replaceAll('-', ' ')).toContain(text)
+  const sources = files.filter((file) => /^(apps\/kv-server|packages\/[^/]+)\/src\//.test(file))
+  // Some log messages appear in the source only as hyphenated event names.
+  const source = sources.map(read).join().replaceAll('-', ' ')
+  expect(texts.filter((text) => !source.includes(text))).toEqual([])
 })
 
 test('messages quoted in the error reference exist in the source', () => {

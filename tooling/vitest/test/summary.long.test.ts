@@ -44,3 +44,9 @@ test('a skipped test fails the run only if CORACLE_ALL_TESTS is set', () => {
   expect(runFixture('skips')).toEqual([0, '0 passed, 0 failed, 1 skipped'])
   expect(runFixture('skips', { CORACLE_ALL_TESTS: 'true' })).toEqual([1, '0 passed, 1 failed'])
 })
+
+test('prints the progress, and the reason for a skipped test', () => {
+  const { stdout } = run('skips', {})
+  expect(stdout).toContain('Progress: 1 of 1 test files')
+  expect(stdout).toMatch(/^not run: .* \(the platform lacks it\)$/m)
+})

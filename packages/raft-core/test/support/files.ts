@@ -3,7 +3,7 @@
  * Node APIs.
  */
 export async function textOf(path: string): Promise<string> {
-  const file = new URL(`../../${path}`, import.meta.url).pathname
+  const file = decodeURIComponent(new URL(`../../${path}`, import.meta.url).pathname)
   const module = (await import(/* @vite-ignore */ `/@fs${file}?raw`)) as {
     readonly default: string
   }

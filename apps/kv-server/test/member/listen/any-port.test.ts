@@ -29,7 +29,7 @@ test('resolves port 0 in listen and advertise URLs for clients and peers', async
 })
 
 test('assigns the same port to the http and https URLs of a host', async () => {
-  const both = 'http://127.0.0.1:0,https://127.0.0.1:0,http://127.0.0.2:0'
+  const both = 'http://127.0.0.1:0,https://127.0.0.1:0,http://localhost:0'
   const { listenClients } = await configOf(`--listen-client-urls=${both}`, '--auto-tls')
   const ports = listenClients.map((endpoint) => ('port' in endpoint ? endpoint.port : 0))
   expect(ports[1]).toBe(ports[0])
