@@ -4,4 +4,9 @@ import { testConformance } from './conformance.ts'
 vi.mock('node:fs/promises', { spy: true })
 
 // Tiny segments force a rotation on almost every record.
-testConformance({ fsync: false, blocking: false, sizes: { firstBytes: 100, bytes: 500 } })
+testConformance({
+  quick: true,
+  fsync: false,
+  blocking: false,
+  sizes: { firstBytes: 100, bytes: 500 },
+})

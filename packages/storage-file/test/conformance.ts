@@ -18,6 +18,7 @@ interface Disk {
   crashes: number
   open: Storage | null
   readonly dead: Storage[]
+  readonly isSmall?: boolean
 }
 
 async function createDisk(): Promise<Disk> {
@@ -27,7 +28,7 @@ async function createDisk(): Promise<Disk> {
 
 /** Only snapshots and new segments take space. The test file must mock `node:fs/promises`. */
 async function createSmallDisk(bytes: number): Promise<Disk> {
-  const disk = await createDisk()
+  const disk = { ...(await createDisk()), isSmall: true }
   const volume = () => smallVolume(disk.location, bytes)
   const { allocate } = LogDisk.prototype
   const spies = [
@@ -62,17 +63,25 @@ async function damageSnapshot({ location }: Disk): Promise<void> {
   await writeFile(join(location, name), bytes)
 }
 
-export function testConformance(options: {
+export function testConformance({
+  quick = false,
+  ...options
+}: {
+  quick?: boolean
   fsync: boolean
   blocking: boolean
   sizes: typeof SEGMENT_SIZES
 }): void {
   storageConformance<Disk>({
     test,
+    quick,
     createDisk,
     createSmallDisk,
     async open(disk) {
-      const parts = { ...options, createIfMissing: true, calls: SYSTEM_CALLS, onError() {} }
+      // Filling a disk with tiny segments is slow.
+      const sizes =
+        quick && disk.isSmall ? { firstBytes: 64 << 10, bytes: 256 << 10 } : options.sizes
+      const parts = { ...options, sizes, createIfMissing: true, calls: SYSTEM_CALLS, onError() {} }
       disk.open = new FileStorage(disk.location, parts)
       return disk.open
     },

@@ -50,7 +50,9 @@ export function* writesIn(bytes: Uint8Array): Generator<Uint8Array> {
 /** Computes LevelDB's masked CRC-32C. Masking protects data that itself contains CRCs. */
 function maskedCrc(bytes: Uint8Array): number {
   let crc = ~0
-  for (const byte of bytes) crc = (CASTAGNOLI[(crc ^ byte) & 0xff] as number) ^ (crc >>> 8)
+  // An iterator is several times slower, and every start checks the entire write-ahead log.
+  for (let at = 0; at < bytes.length; at++)
+    crc = (CASTAGNOLI[(crc ^ (bytes[at] as number)) & 0xff] as number) ^ (crc >>> 8)
   crc = ~crc
   return (((crc >>> 15) | (crc << 17)) + 0xa2_82_ea_d8) >>> 0
 }

@@ -1,3 +1,3 @@
 import { testConformance } from './conformance.ts'
 
-testConformance({ fsync: false })
+testConformance({ fsync: false, quick: true })

@@ -16,6 +16,9 @@ import {
 import { CHUNK_KEYS, dataKeys, type KeyRange } from '../src/keys.ts'
 import { prefixed } from '../src/shared/group-keyspace.ts'
 
+/** Windows cannot read a lock file that is in use. */
+const LOCK_FILE = /lock/i
+
 /** A data directory, plus the storage instances abandoned by simulated crashes. */
 export interface Disk {
   readonly root: string
@@ -59,7 +62,7 @@ function tryCopy(from: string, to: string): boolean {
   try {
     // `copyFileSync` truncates the new file, which makes ext4 flush it to the disk.
     for (const name of readdirSync(from))
-      writeFileSync(join(to, name), readFileSync(join(from, name)))
+      if (!LOCK_FILE.test(name)) writeFileSync(join(to, name), readFileSync(join(from, name)))
   } catch (error) {
     if ((error as NodeJS.ErrnoException).code === 'ENOENT') return false
     throw error
@@ -97,12 +100,13 @@ export function onlyGroupOf(disk: SharedLevelStorage): Storage {
 
 /** Tests a group that is the only one in its shared directory. */
 export function testGroupConformance(
-  options: Partial<LevelStorageOptions> = {},
+  { quick = false, ...options }: Partial<LevelStorageOptions> & { quick?: boolean } = {},
   createEngine?: (location: string) => Engine,
 ): void {
   const prefix = dataKeys(0).gte
   testConformance({
     fsync: false,
+    quick,
     chunks: { gte: prefixed(prefix, CHUNK_KEYS.gte), lt: prefixed(prefix, CHUNK_KEYS.lt) },
     ...(createEngine && { createEngine }),
     open: (own) => onlyGroupOf(sharedLevelStorage({ ...options, ...own })),
@@ -111,12 +115,14 @@ export function testGroupConformance(
 
 export function testConformance({
   fsync,
+  quick = false,
   open = levelStorage,
   chunks = CHUNK_KEYS,
   createEngine = (path) =>
     new ClassicLevel<Uint8Array, Uint8Array>(path, { keyEncoding: 'view', valueEncoding: 'view' }),
 }: {
   fsync: boolean
+  quick?: boolean
   open?: (options: LevelStorageOptions) => Storage
   /** The keys of the snapshot's chunks. */
   chunks?: KeyRange
@@ -124,6 +130,7 @@ export function testConformance({
 }): void {
   storageConformance<Disk>({
     test,
+    quick,
     createDisk,
     async open(disk) {
       disk.open = open({ location: disk.location, fsync })

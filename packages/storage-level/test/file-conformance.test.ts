@@ -1,3 +1,3 @@
 import { testFileConformance } from './file-conformance.ts'
 
-testFileConformance({ isShared: false })
+testFileConformance({ isShared: false, quick: true })

@@ -16,14 +16,15 @@ import { crash, createDisk, type Disk, onlyGroupOf, removeDisk } from './conform
 /** Larger than a small disk, so that no compaction changes the free space during a test. */
 const WRITE_BUFFER_BYTES = 256 << 20
 /** Opening the database writes its log to a table. */
-const OPENING_BYTES = 16 << 20
-const WRITE_BYTES = 2 << 20
+const OPENING_SHARE = 1 / 8
+const WRITE_SHARE = 1 / 64
 
 function onVolume(engine: Engine, volume: SmallVolume): Engine {
+  const capacityBytes = volume.space().blocks
   return {
     async open() {
       try {
-        volume.checkFits(OPENING_BYTES)
+        volume.checkFits(OPENING_SHARE * capacityBytes)
       } catch (error) {
         // classic-level would otherwise open by itself.
         await engine.close()
@@ -36,7 +37,7 @@ function onVolume(engine: Engine, volume: SmallVolume): Engine {
       const write = batch.write.bind(batch)
       return Object.assign(batch, {
         async write(options: { readonly sync: boolean }) {
-          volume.checkFits(WRITE_BYTES)
+          volume.checkFits(WRITE_SHARE * capacityBytes)
           await write(options)
         },
       })
@@ -58,13 +59,16 @@ async function damageSnapshot({ location }: Disk): Promise<void> {
 
 export function testFileConformance({
   isShared,
+  quick = false,
   rocksdb = null,
 }: {
   isShared: boolean
+  quick?: boolean
   rocksdb?: RocksDbBinding | null
 }): void {
   storageConformance<Disk & { capacityBytes?: number }>({
     test,
+    quick,
     createDisk,
     createSmallDisk: async (capacityBytes) => ({ ...(await createDisk()), capacityBytes }),
     async open(disk) {

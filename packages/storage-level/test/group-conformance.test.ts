@@ -1,3 +1,3 @@
 import { testGroupConformance } from './conformance.ts'
 
-testGroupConformance()
+testGroupConformance({ quick: true })

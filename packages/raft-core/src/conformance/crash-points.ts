@@ -14,8 +14,9 @@ const MICROTASKS = 40
  * atomic. The delays are counted in microtasks at first, then in event-loop iterations. Stops once
  * a delay is long enough for the write to finish.
  */
-export function* crashPoints(): Generator<CrashPoint> {
+export function* crashPoints(isQuick: boolean = false): Generator<CrashPoint> {
   const { schedule } = systemEnvironment()
+  const growth = isQuick ? 6 : 1 / 2
   let isComplete = false
   const after =
     (steps: number, step: () => Promise<void>): CrashPoint =>
@@ -32,7 +33,7 @@ export function* crashPoints(): Generator<CrashPoint> {
     [MICROTASKS, () => Promise.resolve()],
     [Infinity, () => new Promise<void>((resolve) => schedule(resolve))],
   ] as const)
-    for (let steps = 0; steps <= limit; steps += 1 + Math.floor(steps / 2)) {
+    for (let steps = 0; steps <= limit; steps += 1 + Math.floor(steps * growth)) {
       yield after(steps, step)
       if (isComplete) return
     }

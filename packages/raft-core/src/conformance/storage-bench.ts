@@ -2,6 +2,9 @@ import type { Storage, Stored } from '../contracts/storage.ts'
 
 /** Test fixture that opens storage instances on one disk. */
 export interface Bench {
+  readonly isQuick: boolean
+  /** Returns a size or a number of repetitions, which a quick run reduces. */
+  scale(full: number): number
   /** Opens and loads the storage, runs `body`, then disposes the storage. */
   session<T>(body: (storage: Storage, stored: Stored) => Promise<T>): Promise<T>
   /** Opens the storage. The test must dispose it or simulate a crash. */

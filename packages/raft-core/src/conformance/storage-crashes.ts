@@ -34,7 +34,7 @@ function appendTests(test: BenchTest): void {
   test('a batch survives a crash once append resolves', async (bench) => {
     const random = seededRandom(6)
     const model = new StorageModel()
-    for (let crashes = 0; crashes < 12; crashes++) {
+    for (let crashes = 0; crashes < bench.scale(12); crashes++) {
       const storage = await bench.open()
       await checkAgainst(model, storage, await storage.load())
       for (let batches = 1 + random(4); batches > 0; batches--) {
@@ -50,7 +50,7 @@ function appendTests(test: BenchTest): void {
   test('a crash during an append leaves the batch either complete or absent', async (bench) => {
     const random = seededRandom(7)
     let model = new StorageModel()
-    for (let crashPoint = 0; crashPoint < 16; crashPoint++) {
+    for (let crashPoint = 0; crashPoint < bench.scale(16); crashPoint++) {
       const storage = await bench.open()
       await checkAgainst(model, storage, await storage.load())
       const batch: AppendBatch = {
@@ -104,7 +104,7 @@ function appendTests(test: BenchTest): void {
       const first = batchOf(fieldsIn(term))
       model.append(first)
       await bench.session(async (storage) => storage.append(first))
-      for (const reach of crashPoints()) {
+      for (const reach of crashPoints(bench.isQuick)) {
         const hardState = { term: ++term, votedFor: 'a', commitIndex: 0 }
         const batch = batchOf({ ...fieldsIn(term), hardState, owner: { node: 'a', cluster: term } })
         const storage = await loaded(bench)
@@ -197,7 +197,7 @@ function snapshotTests(test: BenchTest): void {
 
   test('a crash during writeSnapshot leaves the complete old or new snapshot', async (bench) => {
     await bench.session((storage) => storage.writeSnapshot(metaAt(1), chunksOf(OLD, 7_000)))
-    for (const reach of crashPoints()) {
+    for (const reach of crashPoints(bench.isQuick)) {
       const storage = await loaded(bench)
       await reach(storage.writeSnapshot(metaAt(2), chunksOf(NEW, 30_000)))
       await bench.crash()

@@ -293,12 +293,14 @@ function rangeTests(test: BenchTest): void {
 function sizeTests(test: BenchTest): void {
   test('round-trips entry data that is large, empty or a subarray', async (bench) => {
     const part = seededBytes(300, 9).subarray(100, 200)
-    const entries = [seededBytes(8 << 20, 1), new Uint8Array(), part].map((data, i): Entry => ({
-      index: i + 1,
-      term: 1,
-      type: 'command',
-      data,
-    }))
+    const entries = [seededBytes(bench.scale(8 << 20), 1), new Uint8Array(), part].map(
+      (data, i): Entry => ({
+        index: i + 1,
+        term: 1,
+        type: 'command',
+        data,
+      }),
+    )
     await bench.session(async (storage) => storage.append(batchOf({ entries })))
     await bench.session(async (storage) => {
       const read = await storage.entries(1, 4, ALL)
@@ -308,10 +310,11 @@ function sizeTests(test: BenchTest): void {
 
   // This batch is large enough to exceed the per-statement parameter limits of SQLite and
   // PostgreSQL, assuming four parameters per entry.
-  test('20,000 entries can be appended in one batch and compacted in one call', async (bench) => {
+  test('thousands of entries can be appended in one batch and compacted in one call', async (bench) => {
     const model = new StorageModel()
-    const batch = batchOf({ entries: entriesOf(1, 20_001, 1), hardState: HARD_STATE })
-    const position = { index: 19_999, term: 1 }
+    const count = bench.scale(20_000)
+    const batch = batchOf({ entries: entriesOf(1, count + 1, 1), hardState: HARD_STATE })
+    const position = { index: count - 1, term: 1 }
     model.append(batch)
     await bench.session(async (storage) => storage.append(batch))
     await bench.session(async (storage, stored) => {
@@ -322,21 +325,26 @@ function sizeTests(test: BenchTest): void {
     await bench.session((storage, stored) => checkAgainst(model, storage, stored))
   })
 
-  test('a log of 50,000 entries is stored correctly', async (bench) => {
-    const count = 50_000
+  test('a long log is stored correctly', async (bench) => {
+    const perTerm = bench.scale(5_000)
+    const count = 10 * perTerm
     await bench.session(async (storage) => {
-      for (let from = 1; from <= count; from += 5_000)
-        await storage.append(batchOf({ entries: entriesOf(from, from + 5_000, from) }))
+      for (let from = 1; from <= count; from += perTerm)
+        await storage.append(batchOf({ entries: entriesOf(from, from + perTerm, from) }))
     })
     await bench.session(async (storage, stored) => {
       checkEqual(stored.lastIndex, count, 'the last index')
       checkEqual(stored.termRuns.length, 10, 'the number of term runs')
       const read: Entry[] = []
       while (read.length < count)
-        read.push(...(await storage.entries(read.length + 1, count + 1, { maxBytes: 100_000 })))
-      for (const entry of [read[0], read[12_345], read[count - 1]]) {
+        read.push(
+          ...(await storage.entries(read.length + 1, count + 1, {
+            maxBytes: bench.scale(100_000),
+          })),
+        )
+      for (const entry of [read[0], read[bench.scale(12_345)], read[count - 1]]) {
         check(entry !== undefined, 'all entries are there')
-        const term = Math.floor((entry.index - 1) / 5_000) * 5_000 + 1
+        const term = Math.floor((entry.index - 1) / perTerm) * perTerm + 1
         checkEqual(entry, entryOf(entry.index, term), `entry ${entry.index}`)
       }
       check(

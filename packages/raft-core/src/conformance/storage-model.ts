@@ -174,7 +174,7 @@ export function historyTests(test: BenchTest): void {
   test('matches the reference model when the storage is reopened after every call', async (bench) => {
     const random = seededRandom(5)
     const model = new StorageModel()
-    for (let steps = 40; steps > 0; steps--) {
+    for (let steps = bench.scale(40); steps > 0; steps--) {
       await bench.session(async (storage, stored) => {
         await checkAgainst(model, storage, stored)
         await randomStep(random, model, storage)
@@ -190,7 +190,7 @@ async function randomHistory(
   bench: Bench,
   { sessions = 20 } = {},
 ): Promise<void> {
-  for (let left = sessions; left > 0; left--)
+  for (let left = bench.scale(sessions); left > 0; left--)
     await bench.session(async (storage, stored) => {
       await checkAgainst(model, storage, stored)
       for (let steps = 1 + random(12); steps > 0; steps--) {

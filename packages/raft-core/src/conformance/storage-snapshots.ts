@@ -53,8 +53,8 @@ function writeTests(test: BenchTest): void {
     }
   })
 
-  test('stores an empty snapshot and a single-chunk 8 MiB snapshot unchanged', async (bench) => {
-    const large = seededBytes(8 << 20, 2)
+  test('stores an empty snapshot and a large single-chunk snapshot unchanged', async (bench) => {
+    const large = seededBytes(bench.scale(8 << 20), 2)
     await bench.session(async (storage) => {
       await storage.writeSnapshot(metaAt(1), chunksOf(large, large.byteLength))
       await checkSnapshot(storage, 1, large)

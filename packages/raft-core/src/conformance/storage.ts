@@ -23,8 +23,9 @@ export interface StorageConformance<Disk> {
    */
   readonly createDisk: () => Promise<Disk>
   /**
-   * Like `createDisk`, but the disk has a capacity of `bytes`, which is 128 MiB. Enables the full disk
-   * tests. The storage must reject an append that does not fit, instead of waiting for space.
+   * Like `createDisk`, but the disk has a capacity of `bytes`, which is 128 MiB, or 8 MiB with `quick`.
+   * Enables the full disk tests. The storage must reject an append that does not fit, instead of waiting
+   * for space.
    */
   readonly createSmallDisk?: (bytes: number) => Promise<Disk>
   /**
@@ -52,7 +53,14 @@ export interface StorageConformance<Disk> {
    * Default false.
    */
   readonly multipleDisks?: boolean
+  /**
+   * Set to true to run every test with less data and fewer repetitions. Such a run can miss size limits
+   * and rare races, so also run the full suite. Default false.
+   */
+  readonly quick?: boolean
 }
+
+const QUICK_DIVISOR = 16
 
 /**
  * Registers conformance tests for each requirement of {@link Storage}.
@@ -75,7 +83,7 @@ export function storageConformance<Disk>(suite: StorageConformance<Disk>): void 
   })
   historyTests(test)
   if (suite.crash !== undefined) crashTests(test)
-  const createSmallDisk = suite.createSmallDisk?.bind(suite, SMALL_DISK_BYTES)
+  const createSmallDisk = suite.createSmallDisk?.bind(suite, scale(suite, SMALL_DISK_BYTES))
   if (createSmallDisk !== undefined)
     fullDiskTests(testOn(suite, createSmallDisk), { canCrash: suite.crash !== undefined })
   suite.test(REPLICATION_TEST, async () => {
@@ -107,6 +115,8 @@ function testOn<Disk>(suite: StorageConformance<Disk>, createDisk: () => Promise
 
 function benchOn<Disk>(suite: StorageConformance<Disk>, disk: Disk): Bench {
   return {
+    isQuick: suite.quick ?? false,
+    scale: (full) => scale(suite, full),
     async session(body) {
       await using storage = await suite.open(disk)
       return await body(storage, await storage.load())
@@ -115,4 +125,9 @@ function benchOn<Disk>(suite: StorageConformance<Disk>, disk: Disk): Bench {
     crash: async () => suite.crash?.(disk),
     damageSnapshot: async () => suite.damageSnapshot?.(disk),
   }
+}
+
+function scale({ quick = false }: { readonly quick?: boolean }, full: number): number {
+  // The second repetition checks what the first one has stored.
+  return quick ? Math.max(2, Math.floor(full / QUICK_DIVISOR)) : full
 }

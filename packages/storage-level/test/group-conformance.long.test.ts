@@ -1,0 +1,3 @@
+import { testGroupConformance } from './conformance.ts'
+
+testGroupConformance()
