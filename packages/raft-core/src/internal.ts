@@ -34,6 +34,7 @@ export { loadSyncPoint } from './node/snapshots/sync-point.ts'
 
 // Storage adapters
 export {
+  cleanupError,
   corruptionError,
   foreignFileError,
   isFileOfVolume,
@@ -42,6 +43,7 @@ export {
 } from './contracts/data-directory.ts'
 export { checkSpaceForSnapshot, isDiskFull, isDiskLow } from './contracts/disk-space.ts'
 export type { CatalogEntry, GroupCatalog } from './contracts/group-catalog.ts'
+export { retryWhileBusy } from './storage/busy-file.ts'
 export { readSnapshotFile, snapshotFileSize, SnapshotFileWriter } from './storage/snapshot-file.ts'
 export {
   type SnapshotDraft,

@@ -1,4 +1,4 @@
-import { mkdir, readdir, readFile, rm } from 'node:fs/promises'
+import { mkdir, readdir, readFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import {
   corruptionError,
@@ -7,7 +7,8 @@ import {
   lostDataError,
 } from '@coracle/raft-core/internal'
 import { checkLocation } from './arguments.ts'
-import { attempt } from './errors.ts'
+import { attempt, type OnError } from './errors.ts'
+import { removeUnused } from './files.ts'
 import { LOCK_FILE, lockDirectory } from './lock.ts'
 import { type Content, EMPTY, Manifest, MANIFEST_FILE, readManifest } from './manifest.ts'
 import { syncPath } from './sync-directory.ts'
@@ -34,6 +35,7 @@ export interface Directory {
 export async function openDirectory(
   location: string,
   { fsync, createIfMissing }: DirectoryOptions,
+  onError: OnError,
 ): Promise<Directory> {
   const names = await attempt(location, () => namesIn(location))
   const foreign = names.find((name) => !OWN_FILE.test(name) && !LOCK_FILE.test(name))
@@ -46,7 +48,7 @@ export async function openDirectory(
     if (fsync) await attempt(location, () => syncPath(location))
     const content = await attempt(location, () => readManifest(location))
     if (content === null) await checkNew(location, { createIfMissing })
-    await attempt(location, () => removeLeftovers(location, content ?? EMPTY))
+    await attempt(location, () => removeLeftovers(location, content ?? EMPTY, onError))
     return { manifest: new Manifest(location, content ?? EMPTY, { fsync }), lock }
   } catch (error) {
     await lock[Symbol.asyncDispose]()
@@ -91,12 +93,16 @@ async function checkNew(
 }
 
 /** Deletes orphaned files that a crash left outside the manifest. */
-async function removeLeftovers(location: string, content: Content): Promise<void> {
+async function removeLeftovers(
+  location: string,
+  content: Content,
+  onError: OnError,
+): Promise<void> {
   const inUse = new Set([
     MANIFEST_FILE,
     ...content.segments.map(({ file }) => `log-${file}`),
     `snapshot-${content.snapshot?.file ?? 0}`,
   ])
   for (const name of await namesIn(location))
-    if (OWN_FILE.test(name) && !inUse.has(name)) await rm(join(location, name))
+    if (OWN_FILE.test(name) && !inUse.has(name)) await removeUnused(location, name, onError)
 }

@@ -24,3 +24,5 @@ export function ioFailed(location: string, cause: unknown, file?: string): Stora
 
 /** Callback for background errors. After a fatal error, all writes fail. */
 export type OnError = (error: StorageError, details: { readonly isFatal: boolean }) => void
+
+export const emitWarning: OnError = (error) => process.emitWarning(error)

@@ -12,7 +12,7 @@ import {
 import { corruptionError } from '@coracle/raft-core/internal'
 import { type Directory, type DirectoryOptions, openDirectory } from './directory.ts'
 import { Disk, type DiskOptions } from './disk.ts'
-import { attempt } from './errors.ts'
+import { attempt, emitWarning, type OnError } from './errors.ts'
 import { LogState } from './log-state.ts'
 import type { EntriesExtent, RecordExtent } from './entry-index.ts'
 import type { LogRecord } from './records.ts'
@@ -30,7 +30,7 @@ interface Opened {
 export interface FileStorageParts
   extends DirectoryOptions, DiskOptions, Pick<LogParts, 'waitForSpace'> {
   readonly sizes: SegmentSizes
-  readonly onError?: LogParts['onError'] | undefined
+  readonly onError?: OnError | undefined
 }
 
 /** The implementation of `fileStorage`, with injectable system calls. */
@@ -114,9 +114,10 @@ export class FileStorage implements Storage {
   }
 
   async #acquire(): Promise<Opened> {
-    const directory = await openDirectory(this.#location, this.#options)
+    const { onError = emitWarning } = this.#options
+    const directory = await openDirectory(this.#location, this.#options, onError)
     try {
-      return await attempt(this.#location, () => this.#openFiles(directory))
+      return await attempt(this.#location, () => this.#openFiles(directory, onError))
     } catch (error) {
       await directory.lock[Symbol.asyncDispose]()
       throw error
@@ -151,15 +152,10 @@ export class FileStorage implements Storage {
     return undefined
   }
 
-  async #openFiles(directory: Directory): Promise<Opened> {
+  async #openFiles(directory: Directory, onError: OnError): Promise<Opened> {
     const location = this.#location
     const { manifest } = directory
-    const {
-      fsync,
-      sizes,
-      waitForSpace,
-      onError = (error) => process.emitWarning(error),
-    } = this.#options
+    const { fsync, sizes, waitForSpace } = this.#options
     const state = new LogState()
     const disk = new Disk(this.#options)
     const parts = {

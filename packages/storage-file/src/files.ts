@@ -1,8 +1,10 @@
-/** File helpers for syncing, atomic replacement, and handling short reads and writes. */
+/** File helpers for syncing, atomic replacement, deletion, and handling short reads and writes. */
 import { fsync } from 'node:fs'
-import { open, type FileHandle, rename } from 'node:fs/promises'
-import { dirname } from 'node:path'
+import { open, type FileHandle, rename, rm } from 'node:fs/promises'
+import { dirname, join } from 'node:path'
 import { promisify } from 'node:util'
+import { cleanupError, retryWhileBusy } from '@coracle/raft-core/internal'
+import type { OnError } from './errors.ts'
 import { syncDirectory } from './sync-directory.ts'
 
 /** Fsyncs a file. Avoids `FileHandle.sync()`, which Yarn Plug'n'Play does not implement. */
@@ -108,6 +110,22 @@ export async function replaceFile(
   }
   // Sync before renaming, or a power loss could leave an empty file. Then sync the directory to
   // persist the rename.
-  await rename(temporary, path)
+  await retryWhileBusy(() => rename(temporary, path))
   if (isSynced) await syncDirectory(dirname(path))
+}
+
+/** Deletes a file if it exists. */
+export function removeFile(path: string): Promise<void> {
+  return retryWhileBusy(() => rm(path, { force: true }))
+}
+
+/** Deletes a file that only wastes space, so a failure is a warning. */
+export async function removeUnused(
+  location: string,
+  name: string,
+  onError: OnError,
+): Promise<void> {
+  await removeFile(join(location, name)).catch((cause: unknown) =>
+    onError(cleanupError(location, name, cause), { isFatal: false }),
+  )
 }

@@ -1,10 +1,10 @@
-import { type FileHandle, open, rm } from 'node:fs/promises'
+import { type FileHandle, open } from 'node:fs/promises'
 import { join } from 'node:path'
 import type { StorageError } from '@coracle/raft-core'
 import { corruptionError } from '@coracle/raft-core/internal'
 import type { Disk } from './disk.ts'
 import { attempt, ioFailed } from './errors.ts'
-import { syncFile } from './files.ts'
+import { removeFile, syncFile } from './files.ts'
 import { hasAmpleSpace } from './full-disk.ts'
 import { syncDirectory } from './sync-directory.ts'
 
@@ -125,7 +125,7 @@ export class LogFiles {
     } catch (error) {
       // Delete the partial file to free its disk space.
       await handle.close()
-      await rm(path, { force: true })
+      await attempt(location, () => removeFile(path)).catch(this.#parts.onRemovalError)
       throw ioFailed(location, error, formatFileName({ number }))
     }
   }
@@ -135,7 +135,7 @@ export class LogFiles {
     const { location } = this.#parts
     const remove = async (): Promise<void> => {
       await file.handle.close()
-      if (!this.#skipsRemovals) await rm(join(location, formatFileName(file)), { force: true })
+      if (!this.#skipsRemovals) await removeFile(join(location, formatFileName(file)))
     }
     const removed = this.#removals.then(() => attempt(location, remove))
     // The caller receives the error.

@@ -1,9 +1,8 @@
 /** Saves files at paths that a user chose, which may be symbolic links to other volumes. */
 import { randomUUID } from 'node:crypto'
 import { lstatSync, readlinkSync, realpathSync, statSync } from 'node:fs'
-import { rm } from 'node:fs/promises'
 import { basename, dirname, isAbsolute, join, sep } from 'node:path'
-import { replaceFile } from './files.ts'
+import { removeFile, replaceFile } from './files.ts'
 
 /**
  * Atomically and durably replaces the file that {@link resolveFile} returns for `path`. Only the
@@ -19,7 +18,7 @@ export async function saveFile(path: string, chunks: AsyncIterable<Uint8Array>):
     await replaceFile(file, chunks, { fsync: true, temporary })
   } catch (error) {
     // A failed cleanup must not hide the cause.
-    await Promise.allSettled([rm(temporary, { force: true })])
+    await Promise.allSettled([removeFile(temporary)])
     throw error
   }
 }

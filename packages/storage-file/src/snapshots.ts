@@ -1,5 +1,5 @@
 import { randomBytes } from 'node:crypto'
-import { type FileHandle, open, rm, stat, statfs, writeFile } from 'node:fs/promises'
+import { type FileHandle, open, stat, statfs, writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import type { StorageError } from '@coracle/raft-core'
 import {
@@ -14,7 +14,7 @@ import {
   type SnapshotMedium,
 } from '@coracle/raft-core/internal'
 import { attempt, type OnError } from './errors.ts'
-import { readFully, syncFile, writeFully } from './files.ts'
+import { readFully, removeUnused, syncFile, writeFully } from './files.ts'
 import { lacksDescriptors, type WaitForSpace, retryOnExhaustion } from './full-disk.ts'
 import { type Manifest, readManifest, type SnapshotInfo } from './manifest.ts'
 import { syncDirectory } from './sync-directory.ts'
@@ -71,11 +71,11 @@ class SnapshotFiles implements SnapshotMedium<SnapshotInfo> {
   }: {
     readonly isDisposable: boolean
   }): Promise<SnapshotDraft<SnapshotInfo>> {
-    const { location, fsync, waitForSpace } = this.#parts
+    const { location, fsync, waitForSpace, onError } = this.#parts
     const file = this.#nextFile++
     const name = snapshotName(file)
     const reserve = join(location, RESERVE_FILE)
-    await attempt(location, () => rm(reserve, { force: true }))
+    await removeUnused(location, RESERVE_FILE, onError)
     const handle = await this.#open(name, 'w')
     const writer = new SnapshotFileWriter({
       // This does not wait for space, because a partial snapshot would keep the log from getting any.
@@ -135,11 +135,10 @@ class SnapshotFiles implements SnapshotMedium<SnapshotInfo> {
   }
 
   remove({ file }: Pick<SnapshotInfo, 'file'>): Promise<void> {
-    const { location } = this.#parts
-    return attempt(location, () => rm(join(location, snapshotName(file)), { force: true }))
+    const { location, onError } = this.#parts
+    return removeUnused(location, snapshotName(file), onError)
   }
 
-  /** If the file cannot be deleted, the next start deletes it. */
   closeIfAbandoned(reader: object, close: () => Promise<void>): void {
     const { onError } = this.#parts
     abandonedReaders.register(reader, () => {

@@ -1,10 +1,11 @@
-import { mkdir, open, readdir, rename, rm, stat } from 'node:fs/promises'
+import { mkdir, open, readdir, rename, stat } from 'node:fs/promises'
 import { join, resolve } from 'node:path'
 import { checkStateFileName, type Closable, RaftError, type StateFiles } from '@coracle/raft-core'
 import { checkBytes, checkInteger, warnUnknownOptions } from '@coracle/raft-core/checks'
+import { retryWhileBusy } from '@coracle/raft-core/internal'
 import { checkDirectoryOptions } from './arguments.ts'
-import { attempt, ioFailed } from './errors.ts'
-import { BackgroundSync, writeFully } from './files.ts'
+import { attempt, emitWarning, ioFailed } from './errors.ts'
+import { BackgroundSync, removeFile, removeUnused, writeFully } from './files.ts'
 import {
   isResourceExhausted,
   lacksDescriptors,
@@ -132,7 +133,7 @@ class DirectoryFiles implements StateFiles {
     await this.#use()
     this.#open.get(name)?.close()
     this.#open.delete(name)
-    await attempt(this.location, () => rm(this.#path(name), { force: true }))
+    await attempt(this.location, () => removeFile(this.#path(name)))
   }
 
   [Symbol.asyncDispose](): Promise<void> {
@@ -205,14 +206,14 @@ class DirectoryFiles implements StateFiles {
       // Best-effort cleanup that preserves the original error. Leftovers are deleted at the next
       // startup.
       await Promise.allSettled([file.close()])
-      await Promise.allSettled([rm(unfinished, { force: true })])
+      await Promise.allSettled([removeFile(unfinished)])
       throw error
     }
     await attempt(
       location,
       async () => {
         await file.close()
-        await this.#withSpace(name, () => rename(unfinished, path))
+        await this.#withSpace(name, () => retryWhileBusy(() => rename(unfinished, path)))
         if (this.#fsync)
           await retryOnExhaustion(
             this.#waitForSpace,
@@ -282,5 +283,5 @@ async function exists(path: string): Promise<boolean> {
 /** Deletes temporary files left by a crash. */
 async function removeUnfinished(location: string): Promise<void> {
   for (const name of await readdir(location))
-    if (name.endsWith(UNFINISHED)) await rm(join(location, name))
+    if (name.endsWith(UNFINISHED)) await removeUnused(location, name, emitWarning)
 }

@@ -3,7 +3,7 @@ import { join } from 'node:path'
 import { Readable } from 'node:stream'
 import { crc32 } from 'node:zlib'
 import { bootstrapMembership, ORIGIN } from '@coracle/raft-core'
-import { describe, expect, onTestFinished, test } from 'vitest'
+import { describe, expect, test } from 'vitest'
 import { fileStateFiles, fileStorage, isFileStorage } from '../src/index.ts'
 import { batchOf, filesIn, smallStorage, testDirectory } from './support.ts'
 
@@ -25,9 +25,10 @@ describe('directory validation', () => {
     },
   )
 
-  test('ignores lost+found and hidden files at a volume root', async () => {
+  test('ignores hidden files and the files of the operating system', async () => {
     await mkdir(join(directory.data, 'lost+found'), { recursive: true })
-    await writeFile(join(directory.data, '.snapshot'), '')
+    for (const name of ['.snapshot', '.DS_Store', 'desktop.ini', 'Thumbs.db'])
+      await writeFile(join(directory.data, name), '')
     await using storage = fileStorage({ location: directory.data })
     await storage.load()
     expect(await isFileStorage(directory.data)).toBe(true)
@@ -64,7 +65,8 @@ test('does not create the directory if createIfMissing is false', async () => {
   expect(await filesIn(directory.root)).toEqual([])
 })
 
-test('a new directory has a 1 MiB segment and owner-only permissions', async () => {
+test('a new directory has a 1 MiB segment and owner-only permissions', async (context) => {
+  context.skip(process.platform === 'win32', 'Windows has no permission bits')
   await using storage = fileStorage({ location: join(directory.data, 'raft'), fsync: false })
   await storage.load()
   const meta = { position: ORIGIN, membership: bootstrapMembership([]), membershipIndex: 0 }
@@ -93,7 +95,8 @@ describe('directory lock', () => {
     await storage.load()
   })
 
-  test('works with long paths and through symlinks', async () => {
+  test('works with long paths and through symlinks', async (context) => {
+    context.skip(process.platform === 'win32', 'Windows needs a privilege for symbolic links')
     const location = join(directory.data, 'long'.repeat(50))
     await using storage = smallStorage(location)
     await storage.load()
@@ -129,7 +132,8 @@ describe('directory lock', () => {
 
 test('a relative location is unaffected by later changes to the working directory', async () => {
   const before = process.cwd()
-  onTestFinished(() => process.chdir(before))
+  // Windows cannot delete the working directory.
+  using _ = { [Symbol.dispose]: () => process.chdir(before) }
   process.chdir(directory.root)
   await using storage = fileStorage({ location: 'data' })
   await using files = fileStateFiles({ location: 'state' })

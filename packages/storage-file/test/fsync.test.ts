@@ -13,8 +13,8 @@ vi.mock('node:fs/promises', { spy: true })
 
 const directory = testDirectory()
 /** The content of each file and the entries of each directory as of their last sync, by inode. */
-const synced = new Map<number, string>()
-const inodeOf = (path: string): number => fs.statSync(path).ino
+const synced = new Map<bigint, string>()
+const inodeOf = (path: string): bigint => fs.statSync(path, { bigint: true }).ino
 
 function pathsIn(parent: string): string[] {
   const names = fs.readdirSync(parent).filter((name) => !name.startsWith('lock-'))
@@ -44,7 +44,7 @@ function unsynced(): string[] {
 beforeEach(() => {
   synced.clear()
   const beginSync = (descriptor: number) => {
-    const { ino } = fs.fstatSync(descriptor)
+    const { ino } = fs.fstatSync(descriptor, { bigint: true })
     const paths = [directory.root, directory.data, ...pathsIn(directory.data)]
     const [content = ''] = paths.filter((path) => inodeOf(path) === ino).map(contentOf)
     return () => void synced.set(ino, content)

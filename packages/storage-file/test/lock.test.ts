@@ -9,6 +9,9 @@ import { isDirectoryInUse, lockDirectory } from '../src/lock.ts'
 import { testDirectory } from './support.ts'
 
 const directory = testDirectory()
+beforeEach((context) => {
+  context.skip(process.platform === 'win32', 'Windows has no Unix socket files')
+})
 afterEach(() => {
   vi.restoreAllMocks()
 })

@@ -19,7 +19,7 @@ class StrictDisk {
   fails: (nth: number) => boolean = () => false
   syncs = 0
   readonly #root: string
-  readonly #synced = new Set<number>()
+  readonly #synced = new Set<bigint>()
   #durable: string
 
   constructor(name: string) {
@@ -28,7 +28,7 @@ class StrictDisk {
     this.#durable = join(this.#root, 'nothing')
     vi.mocked(fsync).mockImplementation((descriptor, done) => {
       if (this.fails(++this.syncs)) return done(Object.assign(new Error('EIO'), { code: 'EIO' }))
-      this.#sync(fstatSync(descriptor).ino)
+      this.#sync(fstatSync(descriptor, { bigint: true }).ino)
       done(null)
     })
   }
@@ -36,13 +36,15 @@ class StrictDisk {
   /** Returns a directory containing the files that would survive a power loss now. */
   afterPowerLoss(): string {
     const parents = [dirname(this.location), this.#root, directory.root]
-    const isReachable = parents.every((path) => this.#synced.has(statSync(path).ino))
+    const isReachable = parents.every((path) =>
+      this.#synced.has(statSync(path, { bigint: true }).ino),
+    )
     return isReachable ? this.#durable : join(this.#root, 'nothing')
   }
 
-  #sync(inode: number): void {
+  #sync(inode: bigint): void {
     this.#synced.add(inode)
-    if (inode !== statSync(this.location).ino) return
+    if (inode !== statSync(this.location, { bigint: true }).ino) return
     this.#durable = join(this.#root, `durable-${this.syncs}`)
     mkdirSync(this.#durable)
     for (const name of readdirSync(this.location))

@@ -2,8 +2,12 @@ import { lstat, mkdir, mkdtemp, readdir, readFile, rm, symlink } from 'node:fs/p
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { Readable } from 'node:stream'
-import { expect, onTestFinished, test } from 'vitest'
+import { beforeEach, expect, onTestFinished, test } from 'vitest'
 import { saveFile } from '../src/index.ts'
+
+beforeEach((context) => {
+  context.skip(process.platform === 'win32', 'Windows needs a privilege for symbolic links')
+})
 
 async function newDirectory(): Promise<(name: string) => string> {
   const directory = await mkdtemp(join(tmpdir(), 'coracle-save-'))

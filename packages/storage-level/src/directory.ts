@@ -60,7 +60,7 @@ export async function openDirectory(
   const engine = await openEngine(location, options, fileSystem)
   try {
     // The engine may start a compaction, which needs space too.
-    await attempt(location, () => removeTemporaryFiles(fileSystem))
+    await attempt(location, () => removeTemporaryFiles(location, fileSystem))
     const names = await attempt(location, () => fileSystem.list())
     const files = SnapshotFiles.of({ location, fileSystem, fsync, isEnabled }, names)
     const database = new Database(location, engine, { sync: fsync, files })
@@ -92,7 +92,7 @@ async function openEngine(
     return await open()
   } catch (error) {
     const isIoError = error instanceof StorageError && error.code === 'IO_FAILED'
-    if (!isIoError || !(await attempt(location, () => removeTemporaryFiles(fileSystem))))
+    if (!isIoError || !(await attempt(location, () => removeTemporaryFiles(location, fileSystem))))
       throw error
     return await open()
   }

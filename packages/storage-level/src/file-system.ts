@@ -3,6 +3,7 @@ import { type FileHandle, open, readdir, rename, rm, stat, statfs } from 'node:f
 import { join } from 'node:path'
 import { setTimeout } from 'node:timers/promises'
 import { promisify } from 'node:util'
+import { retryWhileBusy } from '@coracle/raft-core/internal'
 import { ignoreMissing } from './journal.ts'
 import { syncDirectory } from './sync-directory.ts'
 
@@ -57,8 +58,8 @@ export function fileSystemAt(location: string): FileSystem {
       return file && { read: (...range) => readFully(file, ...range), close: () => file.close() }
     },
     size: async (name) => (await stat(path(name)).catch(ignoreMissing))?.size ?? null,
-    rename: (from, to) => rename(path(from), path(to)),
-    remove: (name) => rm(path(name), { force: true }),
+    rename: (from, to) => retryWhileBusy(() => rename(path(from), path(to))),
+    remove: (name) => retryWhileBusy(() => rm(path(name), { force: true })),
     sync: () => withDescriptor(() => syncDirectory(location)),
     space: () => statfs(location).catch(() => null),
   }

@@ -1,6 +1,7 @@
 import { readdir, rename, writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import { setImmediate } from 'node:timers/promises'
+import { retryWhileBusy } from '@coracle/raft-core/internal'
 import type { Engine, EngineBatch, EngineIterator, KeyQuery } from './engine.ts'
 import type { KeyRange } from './keys.ts'
 import type { RocksDatabase, RocksDbBinding, RocksTransaction } from './rocksdb-binding.ts'
@@ -150,7 +151,7 @@ async function ensureOptionsFile(location: string): Promise<void> {
   const path = join(location, 'OPTIONS-000001')
   const defaults = '[Version]\noptions_file_version=1.1\n[DBOptions]\n[CFOptions "default"]\n'
   await writeFile(`${path}.dbtmp`, defaults, { flush: true })
-  await rename(`${path}.dbtmp`, path)
+  await retryWhileBusy(() => rename(`${path}.dbtmp`, path))
 }
 
 /** Converts to a Buffer, because the binding would stringify a plain Uint8Array key. */

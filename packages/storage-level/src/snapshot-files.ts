@@ -7,6 +7,7 @@ import { crc32 } from 'node:zlib'
 import { RaftError, StorageError } from '@coracle/raft-core'
 import {
   checkSpaceForSnapshot,
+  cleanupError,
   corruptionError,
   isDiskLow,
   readSnapshotFile,
@@ -41,11 +42,17 @@ interface SnapshotFilesOptions {
 }
 
 /** If the disk is nearly full, deletes the files that no restart needs. Returns whether there were any. */
-export async function removeTemporaryFiles(fileSystem: FileSystem): Promise<boolean> {
+export async function removeTemporaryFiles(
+  location: string,
+  fileSystem: FileSystem,
+): Promise<boolean> {
   const space = await fileSystem.space()
   if (space === null || !isDiskLow(space)) return false
   const names = (await fileSystem.list()).filter((name) => SNAPSHOT_FILE.exec(name)?.[3] === 'tmp')
-  for (const name of names) await fileSystem.remove(name)
+  for (const name of names)
+    await fileSystem
+      .remove(name)
+      .catch((cause: unknown) => process.emitWarning(cleanupError(location, name, cause)))
   return names.length > 0
 }
 
@@ -86,6 +93,11 @@ export class SnapshotFiles {
 
   get isEmpty(): boolean {
     return (this.#index.get(this.#group)?.size ?? 0) === 0
+  }
+
+  /** The highest generation that may have a file, or 0. */
+  get lastGeneration(): number {
+    return Math.max(0, ...(this.#index.get(this.#group) ?? []))
   }
 
   get isEnabled(): boolean {
@@ -192,15 +204,15 @@ export class SnapshotFiles {
   }
 
   /** Marks the file of a replaced snapshot as temporary. It stays readable. */
-  retire(generation: number): Promise<void> {
+  async retire(generation: number): Promise<void> {
     const { data, temporary } = this.#names(generation)
-    return this.#attempt(() => this.#options.fileSystem.rename(data, temporary))
+    await this.#cleanUp(data, () => this.#options.fileSystem.rename(data, temporary))
   }
 
   async remove(generation: number): Promise<void> {
     const { data, temporary } = this.#names(generation)
     for (const name of [data, temporary])
-      if (this.#isOpen) await this.#attempt(() => this.#options.fileSystem.remove(name))
+      if (!(await this.#cleanUp(name, () => this.#options.fileSystem.remove(name)))) return
     if (this.#isOpen) this.#index.get(this.#group)?.delete(generation)
   }
 
@@ -221,6 +233,18 @@ export class SnapshotFiles {
   #names(generation: number): Record<'base' | 'data' | 'temporary', string> {
     const base = `snapshot-${this.#group === null ? '' : `${this.#group}-`}${generation}`
     return { base, data: `${base}.data`, temporary: `${base}.tmp` }
+  }
+
+  /** Returns whether the change was made. A failure is a warning, because the file only wastes space. */
+  async #cleanUp(name: string, change: () => Promise<void>): Promise<boolean> {
+    if (!this.#isOpen) return false
+    try {
+      await change()
+      return true
+    } catch (cause) {
+      process.emitWarning(cleanupError(this.#options.location, name, cause))
+      return false
+    }
   }
 
   async #attempt<Result>(work: () => Promise<Result>): Promise<Result> {

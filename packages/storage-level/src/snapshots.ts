@@ -32,7 +32,6 @@ interface Dependencies {
   readonly collector: GarbageCollector
 }
 
-/** If a file cannot be deleted, the next start deletes it. */
 const abandonedReaders = new FinalizationRegistry<() => Promise<void>>((close) => {
   close().catch((error: Error) => process.emitWarning(error))
 })
@@ -56,7 +55,9 @@ export async function openSnapshots(parts: Dependencies): Promise<Snapshots> {
   await files.removeAllExcept(newest?.file ? kept : null)
   if (last !== undefined && kept > 0) collector.add(chunkKeys(0, kept))
   if (used > kept) collector.add(chunkKeys(kept + 1, used + 1))
-  const snapshots = new SnapshotManager(new LevelSnapshots(parts, used + 1), newest)
+  // A file that could not be deleted must not be taken for that of a new snapshot.
+  const next = Math.max(used, files.lastGeneration) + 1
+  const snapshots = new SnapshotManager(new LevelSnapshots(parts, next), newest)
   if (newest?.file && !files.isEnabled) {
     await files.checkSpaceForMove(bytes)
     await snapshots.write(newest.meta, files.read(kept, bytes, false))

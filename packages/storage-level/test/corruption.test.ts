@@ -303,7 +303,8 @@ describe('multiple write-ahead log files', () => {
     expect(message).toContain(first)
   })
 
-  test('are rejected with IO_FAILED if any file cannot be opened', async () => {
+  test('are rejected with IO_FAILED if any file cannot be opened', async (context) => {
+    context.skip(process.platform === 'win32', 'Windows needs a privilege for symbolic links')
     const [first = ''] = await spread([999_999, 1_000_000])
     await rm(first)
     await symlink(first, first)
@@ -389,14 +390,16 @@ describe('directory validation', () => {
     expect(await readdir(location)).toEqual(['thesis.tex'])
   })
 
-  test('ignores lost+found and hidden files at a volume root', async () => {
+  test('ignores hidden files and the files of the operating system', async () => {
     await mkdir(join(location, 'lost+found'), { recursive: true })
-    await writeFile(join(location, '.snapshot'), '')
+    for (const name of ['.snapshot', '.DS_Store', 'desktop.ini', 'Thumbs.db'])
+      await writeFile(join(location, name), '')
     await writeSome()
     expect((await readAll()).lastIndex).toBe(9)
   })
 
-  test('creates the directory with owner-only permissions', async () => {
+  test('creates the directory with owner-only permissions', async (context) => {
+    context.skip(process.platform === 'win32', 'Windows has no permission bits')
     await writeSome()
     expect((await stat(location)).mode & 0o777).toBe(0o700)
   })

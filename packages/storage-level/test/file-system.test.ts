@@ -1,4 +1,4 @@
-import { mkdtemp, open, rm, stat, writeFile } from 'node:fs/promises'
+import { mkdtemp, open, rename, rm, stat, writeFile } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { setTimeout } from 'node:timers/promises'
@@ -23,7 +23,8 @@ const systemError = (code: string): Error => Object.assign(new Error(code), { co
 const lastOpened = () => vi.mocked(open).mock.settledResults.at(-1)!.value
 const waitedMs = (): number => vi.mocked(setTimeout).mock.calls.reduce((sum, [ms]) => sum + ms!, 0)
 
-test('a new file is accessible only to its owner, and can be closed', async () => {
+test('a new file is accessible only to its owner, and can be closed', async (context) => {
+  context.skip(process.platform === 'win32', 'Windows has no permission bits')
   const file = await files.create('a')
   await file.close()
   expect(lastOpened().fd).toBe(-1)
@@ -74,4 +75,13 @@ test.each(['EMFILE', 'ENFILE'])(
 test('opening a file is not retried after other errors', async () => {
   vi.mocked(open).mockRejectedValueOnce(systemError('EACCES'))
   await expect(files.open('a')).rejects.toMatchObject({ code: 'EACCES' })
+})
+
+test('a rename and a deletion wait for a file that is busy on Windows', async () => {
+  await writeFile(join(location, 'a'), '')
+  using _ = vi.spyOn(process, 'platform', 'get').mockReturnValue('win32')
+  for (const call of [rename, rm]) vi.mocked(call).mockRejectedValueOnce(systemError('EBUSY'))
+  await files.rename('a', 'b')
+  await files.remove('b')
+  expect(await files.list()).toEqual([])
 })

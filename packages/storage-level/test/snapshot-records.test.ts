@@ -1,6 +1,6 @@
 /** Tests the disk space, errors and cleanup of snapshots. */
 import { bootstrapMembership, ORIGIN, type Storage } from '@coracle/raft-core'
-import { beforeEach, describe, expect, test } from 'vitest'
+import { beforeEach, describe, expect, test, vi } from 'vitest'
 import { sharedStorageOn } from '../src/index.ts'
 import { CHUNK_KEYS, chunkKey, chunkKeys, SNAPSHOT_KEY } from '../src/keys.ts'
 import { removeTemporaryFiles } from '../src/snapshot-files.ts'
@@ -243,8 +243,41 @@ describe('a snapshot file', () => {
     const storage = await disk.load()
     await writeUnfinished(storage, 100)
     disk.failNext('remove')
-    await expect(storage.close()).rejects.toMatchObject({ code: 'IO_FAILED' })
+    using warn = vi.spyOn(process, 'emitWarning').mockReturnValue()
+    await storage.close()
+    expect(warn).toHaveBeenCalledOnce()
     expect(disk.calls.at(-1)).toBe('close')
+  })
+
+  test.each(['remove', 'rename'])('is left to the next start after a failed %s', async (call) => {
+    using warn = vi.spyOn(process, 'emitWarning').mockReturnValue()
+    const storage = await disk.load()
+    await writeSnapshot(storage, 100)
+    const reader = call === 'rename' ? await storage.readSnapshot() : null
+    disk.failNext(call)
+    await writeSnapshot(storage, 5)
+    expect(String(warn.mock.lastCall)).toContain('keeps the unused file snapshot-1.data')
+    expect(await readSnapshot(await disk.load())).toBe(5)
+    expect(disk.fileNames).toEqual([])
+    await reader?.chunks[Symbol.asyncIterator]().return?.()
+  })
+
+  test('that a start cannot delete is not taken for that of a new snapshot', async () => {
+    using _ = vi.spyOn(process, 'emitWarning').mockReturnValue()
+    disk.files.set('snapshot-1.data', Buffer.of())
+    disk.failNext('remove')
+    const storage = await disk.load()
+    await writeSnapshot(storage, 100, true)
+    expect(await readSnapshot(storage)).toBe(100)
+  })
+
+  test('keeps its generation to itself if a restart also finds older chunks', async () => {
+    const storage = await disk.load()
+    for (const bytes of [5, 100]) await writeSnapshot(storage, bytes)
+    await storage.close()
+    disk.table.set(chunkKey(1, 0), Uint8Array.of(0))
+    await writeSnapshot(await disk.load(), 200)
+    expect(await readSnapshot(await disk.load())).toBe(200)
   })
 
   test.each([
@@ -275,15 +308,15 @@ describe('temporary files', () => {
 
   test('are the only files deleted on a nearly full disk', async () => {
     disk.setFreeBytes(0)
-    expect(await removeTemporaryFiles(disk.fileSystem)).toBe(true)
+    expect(await removeTemporaryFiles('memory', disk.fileSystem)).toBe(true)
     expect(disk.fileNames).toEqual(KEPT)
-    expect(await removeTemporaryFiles(disk.fileSystem)).toBe(false)
+    expect(await removeTemporaryFiles('memory', disk.fileSystem)).toBe(false)
   })
 
   test('are kept if the free space is unknown or sufficient', async () => {
-    expect(await removeTemporaryFiles(disk.fileSystem)).toBe(false)
+    expect(await removeTemporaryFiles('memory', disk.fileSystem)).toBe(false)
     disk.setFreeBytes(2 ** 30)
-    expect(await removeTemporaryFiles(disk.fileSystem)).toBe(false)
+    expect(await removeTemporaryFiles('memory', disk.fileSystem)).toBe(false)
     expect(disk.fileNames).toEqual(ALL)
   })
 })

@@ -47,49 +47,51 @@ test('closes the directory even if the sync fails', async () => {
   expect(close).toHaveBeenCalledOnce()
 })
 
-/** Creates `real/data`, and the link `links/data` to it. */
-function createLinkedDirectory(): { readonly root: string; readonly link: string } {
+function createNestedDirectory(): { readonly root: string; readonly data: string } {
   const root = fs.mkdtempSync(join(tmpdir(), 'storage-level-'))
   onTestFinished(() => fs.rmSync(root, { recursive: true }))
-  for (const name of ['real/data', 'links']) fs.mkdirSync(join(root, name), { recursive: true })
-  const link = join(root, 'links/data')
-  fs.symlinkSync(join(root, 'real/data'), link)
-  return { root, link }
+  const data = join(root, 'real/data')
+  fs.mkdirSync(data, { recursive: true })
+  return { root, data }
 }
 
 /** Collects the inode of each synced directory. The sync of `failing.path` fails. */
-function watchSyncs(failing?: { readonly path: string; readonly code: string }): number[] {
-  const inodes: number[] = []
+function watchSyncs(failing?: { readonly path: string; readonly code: string }): bigint[] {
+  const inodes: bigint[] = []
   vi.spyOn(fs, 'fsync').mockImplementation((descriptor, done) => {
-    const { ino } = fs.fstatSync(descriptor)
+    const { ino } = fs.fstatSync(descriptor, { bigint: true })
     inodes.push(ino)
-    const fails = failing !== undefined && ino === fs.statSync(failing.path).ino
+    const fails = failing !== undefined && ino === fs.statSync(failing.path, { bigint: true }).ino
     done(fails ? Object.assign(new Error('fsync'), { code: failing.code }) : null)
   })
   syncBuiltinESMExports()
   return inodes
 }
 
-test('the ancestors of a data directory are synced, on both sides of a symbolic link', async () => {
-  const { root, link } = createLinkedDirectory()
+test('the ancestors of a data directory are synced, on both sides of a symbolic link', async (context) => {
+  context.skip(process.platform === 'win32', 'Windows needs a privilege for symbolic links')
+  const { root, data } = createNestedDirectory()
+  const link = join(root, 'links/data')
+  fs.mkdirSync(dirname(link))
+  fs.symlinkSync(data, link)
   const synced = watchSyncs()
   await syncPath(link)
   for (const path of [link, join(root, 'links'), join(root, 'real'), root, dirname(root)])
-    expect(synced).toContain(fs.statSync(path).ino)
+    expect(synced).toContain(fs.statSync(path, { bigint: true }).ino)
 })
 
 test.each(['EACCES', 'EROFS', 'ERR_ACCESS_DENIED'])(
   '%s is ignored for an ancestor, but not for the data directory',
   async (code) => {
-    const { root, link } = createLinkedDirectory()
+    const { root, data } = createNestedDirectory()
     watchSyncs({ path: root, code })
-    await syncPath(link)
+    await syncPath(data)
     await expect(syncPath(root)).rejects.toMatchObject({ code })
   },
 )
 
 test('an I/O error of an ancestor is propagated', async () => {
-  const { root, link } = createLinkedDirectory()
+  const { root, data } = createNestedDirectory()
   watchSyncs({ path: root, code: 'EIO' })
-  await expect(syncPath(link)).rejects.toMatchObject({ code: 'EIO' })
+  await expect(syncPath(data)).rejects.toMatchObject({ code: 'EIO' })
 })

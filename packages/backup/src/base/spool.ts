@@ -3,6 +3,7 @@ import { existsSync } from 'node:fs'
 import { open, rm, writeFile } from 'node:fs/promises'
 import { dirname, join, resolve } from 'node:path'
 import type { EtcdDatabaseFile } from '@coracle/etcd-api'
+import { retryWhileBusy } from '@coracle/raft-core/internal'
 import { readFully } from '@coracle/storage-file'
 
 const CHUNK_BYTES = 1 << 20
@@ -23,7 +24,7 @@ export async function spool(
   const path = join(directory, `.spool-${randomUUID()}`)
   const source = await open(path, 'wx+', 0o600)
   try {
-    await rm(path)
+    await retryWhileBusy(() => rm(path))
     await writeFile(source, chunks)
     const { size } = await source.stat()
     return { source, sizeBytes: size, [Symbol.asyncDispose]: () => source.close() }

@@ -4,6 +4,7 @@
 import type { Dirent } from 'node:fs'
 import { opendir, stat } from 'node:fs/promises'
 import { join } from 'node:path'
+import { isFileOfVolume } from '@coracle/raft-core/internal'
 import { sortNames } from './sort-names.ts'
 import type { ListOptions, StoredFile } from './store.ts'
 
@@ -68,7 +69,7 @@ async function openEntries(path: string): Promise<AsyncIterable<Dirent> | readon
 
 /** Whether to omit the entry from listings. Dotfiles hold temporary data or metadata. */
 function isHidden({ name }: Dirent): boolean {
-  return name.startsWith('.') || name === 'lost+found'
+  return isFileOfVolume(name)
 }
 
 export function isMissing(error: unknown): boolean {

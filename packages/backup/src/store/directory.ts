@@ -4,6 +4,7 @@ import { createReadStream } from 'node:fs'
 import { mkdir, readdir, rename, rm, stat, writeFile } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { dirname, join, resolve } from 'node:path'
+import { retryWhileBusy } from '@coracle/raft-core/internal'
 import { syncDirectory } from '@coracle/storage-file'
 import { BackupError, damaged, describe } from '../base/error.ts'
 import { isMissing, listFiles, listTopLevel, nullIfMissing } from './directory-listing.ts'
@@ -51,24 +52,26 @@ export function directoryStore(path: string, scratch: string = tmpdir()): Store 
       try {
         await mkdir(dirname(partial), { recursive: true, mode: 0o700 })
         writing.add(partial)
-        await removeAbandoned(dirname(partial), writing)
+        await removeAbandoned(dirname(partial), writing).catch((error: Error) =>
+          process.emitWarning(error),
+        )
         await writeFile(partial, chunks, { mode: 0o600, flush: true, signal })
         const { size } = await stat(partial)
         const isNewDirectory = await mkdir(dirname(file), { recursive: true, mode: 0o700 })
-        await rename(partial, file)
+        await retryWhileBusy(() => rename(partial, file))
         await syncDirectory(dirname(file))
         if (isNewDirectory)
           await Promise.all([root, dirname(root)].map((each) => syncDirectory(each)))
         return size
       } catch (error) {
         // Try to delete the temporary file. If that fails, a later write will clean it up.
-        await Promise.allSettled([rm(partial, { force: true })])
+        await Promise.allSettled([retryWhileBusy(() => rm(partial, { force: true }))])
         return fail(error)
       } finally {
         writing.delete(partial)
       }
     },
-    remove: (name) => rm(join(root, name), { force: true }).catch(fail),
+    remove: (name) => retryWhileBusy(() => rm(join(root, name), { force: true })).catch(fail),
     [Symbol.dispose]() {},
   }
 }
@@ -78,6 +81,6 @@ async function removeAbandoned(directory: string, writing: ReadonlySet<string>):
     if (writing.has(join(directory, name))) continue
     const found = await stat(join(directory, name)).catch(nullIfMissing)
     if (found !== null && Date.now() - found.mtimeMs > ABANDONED_MS)
-      await rm(join(directory, name), { force: true })
+      await retryWhileBusy(() => rm(join(directory, name), { force: true }))
   }
 }

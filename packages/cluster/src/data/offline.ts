@@ -20,6 +20,7 @@ import {
   checkBumps,
   commitFirstCommands,
   INCOMPLETE_COPY,
+  isFileOfVolume,
   raise,
 } from '@coracle/raft-core/internal'
 import { checkOptional } from '@coracle/raft-core/checks'
@@ -279,7 +280,7 @@ async function withData<Value>(
 /** Other errors count as false, so that opening the storage reports them. */
 function isMissingOrEmpty(location: string): Promise<boolean> {
   return readdir(location).then(
-    (names) => names.every((name) => name === 'lost+found'),
+    (names) => names.every((name) => isFileOfVolume(name)),
     (error: NodeJS.ErrnoException) => error.code === 'ENOENT',
   )
 }

@@ -1,14 +1,34 @@
 /** Data directory checks and error messages shared by the on-disk storage implementations. */
 import { StorageError } from './storage-error.ts'
 
+/** In lower case, because Windows varies the case of its names. `Icon\r` is a directory's icon on macOS. */
+const SYSTEM_FILES: readonly string[] = [
+  'lost+found',
+  'desktop.ini',
+  'thumbs.db',
+  '$recycle.bin',
+  'system volume information',
+  'icon\r',
+]
+
 /**
- * Returns true for hidden files and `lost+found`, which are common on mounted volumes and are
- * ignored in a data directory.
+ * Returns true for hidden files, and for files that an operating system or a file manager creates. They
+ * are ignored in a data directory.
  *
  * @internal
  */
 export function isFileOfVolume(name: string): boolean {
-  return name.startsWith('.') || name === 'lost+found'
+  return name.startsWith('.') || SYSTEM_FILES.includes(name.toLowerCase())
+}
+
+/**
+ * Creates the warning for an unused file that could not be deleted.
+ *
+ * @internal
+ */
+export function cleanupError(location: string, name: string, cause: unknown): StorageError {
+  const message = `keeps the unused file ${name} until a later start can delete it: ${String(cause)}`
+  return new StorageError('IO_FAILED', message, { location, cause })
 }
 
 /**

@@ -1,13 +1,14 @@
 /** Crash-safe creation of small files and directories with owner-only permissions. */
 import { mkdir, rename, writeFile } from 'node:fs/promises'
 import { dirname } from 'node:path'
+import { retryWhileBusy } from '@coracle/raft-core/internal'
 import { syncDirectory, syncPath } from '@coracle/storage-file'
 
 /** Replaces a file atomically by writing, syncing and renaming a temporary file. */
 export async function replaceFile(path: string, text: string): Promise<void> {
   const temporary = toTemporaryPath(path)
   await writeFile(temporary, text, { mode: 0o600, flush: true })
-  await rename(temporary, path)
+  await retryWhileBusy(() => rename(temporary, path))
   await syncDirectory(dirname(path))
 }
 

@@ -2,6 +2,7 @@
 import { existsSync, readFileSync } from 'node:fs'
 import { readdir, rm } from 'node:fs/promises'
 import { join } from 'node:path'
+import { isFileOfVolume, retryWhileBusy } from '@coracle/raft-core/internal'
 import { replaceFile } from './durable.ts'
 
 export interface Files {
@@ -19,19 +20,14 @@ export const localFiles: Files = {
   exists: (path) => existsSync(path),
   read: (path) => readFileSync(path),
   replace: replaceFile,
-  remove: (path) => rm(path, { force: true }),
+  remove: (path) => retryWhileBusy(() => rm(path, { force: true })),
   async empty(directory) {
     for (const name of await readFileNames(directory))
-      await rm(join(directory, name), { recursive: true })
+      await retryWhileBusy(() => rm(join(directory, name), { recursive: true }))
   },
 }
 
-/** Whether to ignore a directory entry: a dotfile, or ext4's `lost+found`. */
-export function isIgnored(name: string): boolean {
-  return /^(?:\.|lost\+found$)/.test(name)
-}
-
-/** Lists a directory, excluding dotfiles and `lost+found`. */
+/** Lists a directory, excluding dotfiles and system files such as `lost+found`. */
 export async function readFileNames(directory: string): Promise<readonly string[]> {
-  return (await readdir(directory)).filter((name) => !isIgnored(name))
+  return (await readdir(directory)).filter((name) => !isFileOfVolume(name))
 }

@@ -7,6 +7,7 @@ import { access, chmod, constants, readdir, stat } from 'node:fs/promises'
 import { join } from 'node:path'
 import { StorageError } from '@coracle/raft-core'
 import { memberIdOf } from '@coracle/etcd-api'
+import { isFileOfVolume } from '@coracle/raft-core/internal'
 import type { Log } from '../../base/log/log.ts'
 import { OperatorError } from '../../base/operator-error.ts'
 import { quoted } from '../../base/text/quoted.ts'
@@ -14,7 +15,7 @@ import type { ServerConfig } from '../config/config.ts'
 import { CLUSTER_FLAGS } from '../flags/clustering.ts'
 import { durableDirectory, toTemporaryPath } from './durable.ts'
 import { hasNewEtcdData } from './etcd-data.ts'
-import { type Files, isIgnored, localFiles, readFileNames } from './files.ts'
+import { type Files, localFiles, readFileNames } from './files.ts'
 import { ETCD_MEMBER, findDirectoryConflict } from './foreign-files.ts'
 import { readRestored, RESTORED_FILE } from './restored.ts'
 import { decodeChecksummed, encodeChecksummed, throwIfNewerFormat } from './checksummed-json.ts'
@@ -153,7 +154,7 @@ export function howToChooseData(dataDir: string, names: readonly string[]): stri
 export async function filesIn(directory: string): Promise<readonly string[]> {
   const found = existsSync(directory) ? await readdir(directory, { withFileTypes: true }) : []
   const files = found.filter((each) => each.isFile() || each.isSymbolicLink())
-  return files.map(({ name }) => name).filter((name) => !isIgnored(name))
+  return files.map(({ name }) => name).filter((name) => !isFileOfVolume(name))
 }
 
 /**

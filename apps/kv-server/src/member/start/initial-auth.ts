@@ -8,6 +8,7 @@ import { rm } from 'node:fs/promises'
 import { join } from 'node:path'
 import { encodeSnapshot, kvStateMachine } from '@coracle/kv-state-machine'
 import type { Storage, Stored } from '@coracle/raft-core'
+import { retryWhileBusy } from '@coracle/raft-core/internal'
 import type { Log } from '../../base/log/log.ts'
 import { OperatorError } from '../../base/operator-error.ts'
 import type { ServerConfig } from '../config/config.ts'
@@ -72,7 +73,8 @@ async function snapshotHasAuth({ dataDir }: ServerConfig, storage: Storage): Pro
   const snapshot = await storage.readSnapshot()
   if (snapshot === null) return false
   const location = join(dataDir, '.auth-check')
-  const remove = (): Promise<void> => rm(location, { recursive: true, force: true })
+  const remove = (): Promise<void> =>
+    retryWhileBusy(() => rm(location, { recursive: true, force: true }))
   await remove()
   try {
     await using state = openState({ dataDir, fsync: false }, { location })
@@ -83,7 +85,7 @@ async function snapshotHasAuth({ dataDir }: ServerConfig, storage: Storage): Pro
     await stateMachine.adopt({ signal })
     return stateMachine.auth.enabled
   } finally {
-    await remove()
+    await remove().catch((error: Error) => process.emitWarning(error))
   }
 }
 

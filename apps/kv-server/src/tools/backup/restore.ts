@@ -4,6 +4,7 @@ import { rename, writeFile } from 'node:fs/promises'
 import { dirname } from 'node:path'
 import { type BumpOptions, type MomentOptions, openBackup } from '@coracle/backup'
 import { restoreEmbeddedAt } from '@coracle/embedded'
+import { retryWhileBusy } from '@coracle/raft-core/internal'
 import { resolveFile, syncDirectory } from '@coracle/storage-file'
 import { Option } from 'commander'
 import { UsageError } from '../../base/arguments/usage.ts'
@@ -109,7 +110,7 @@ async function toSnapshot(
   // Check again that the output path does not exist. The restore may have taken minutes, and
   // `rename` overwrites its destination.
   checkMissing(path)
-  await rename(partial, file)
+  await retryWhileBusy(() => rename(partial, file))
   await syncDirectory(directory)
   bar[Symbol.dispose]()
   printError(

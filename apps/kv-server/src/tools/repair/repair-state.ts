@@ -5,6 +5,7 @@
 import { readdir, rename, rm } from 'node:fs/promises'
 import { join } from 'node:path'
 import type { LogIndex, StoredSnapshot } from '@coracle/raft-core'
+import { retryWhileBusy } from '@coracle/raft-core/internal'
 import { fileStateFiles, syncDirectory } from '@coracle/storage-file'
 import type { ProgressBar } from '../../base/terminal/status-line.ts'
 import { durableDirectory } from '../../member/data-dir/durable.ts'
@@ -53,7 +54,7 @@ export async function repairState(repair: Repair): Promise<void> {
     await copyState(repair, { location, clusterId, minIndex: compacted.index })
     await adoptCopy(state)
   } finally {
-    await remove(location)
+    await remove(location).catch((error: Error) => process.emitWarning(error))
   }
 }
 
@@ -81,7 +82,7 @@ async function adoptCopy(state: string): Promise<void> {
   for (const name of await old.names()) await old.remove(name)
   await syncDirectory(state)
   for (const name of await readdir(join(state, COPY)))
-    await rename(join(state, COPY, name), join(state, name))
+    await retryWhileBusy(() => rename(join(state, COPY, name), join(state, name)))
   await durableDirectory(state)
 }
 
@@ -115,5 +116,5 @@ async function* withProgress(
 }
 
 function remove(directory: string): Promise<void> {
-  return rm(directory, { recursive: true, force: true })
+  return retryWhileBusy(() => rm(directory, { recursive: true, force: true }))
 }

@@ -29,7 +29,7 @@ export async function reserveDirectory(dataDir: string): Promise<AsyncDisposable
       await lock.close()
       for (let path = location; path.length >= outermost.length; path = dirname(path))
         await rmdir(path).catch((error: NodeJS.ErrnoException) => {
-          if (error.code !== 'ENOTEMPTY' && error.code !== 'ENOENT') throw error
+          if (error.code !== 'ENOTEMPTY' && error.code !== 'ENOENT') process.emitWarning(error)
         })
     },
   }

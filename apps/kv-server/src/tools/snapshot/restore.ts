@@ -4,6 +4,7 @@ import { readdir, rm } from 'node:fs/promises'
 import { join } from 'node:path'
 import { toFirstContents } from '@coracle/backup'
 import { encodeSnapshot, type KvContents } from '@coracle/kv-state-machine'
+import { retryWhileBusy } from '@coracle/raft-core/internal'
 import { OperatorError } from '../../base/operator-error.ts'
 import {
   type InitialClusterSettings,
@@ -129,7 +130,7 @@ export async function inFreeDirectory<Result>(
 }
 
 function remove(path: string): Promise<void> {
-  return rm(path, { recursive: true, force: true })
+  return retryWhileBusy(() => rm(path, { recursive: true, force: true }))
 }
 
 /** Rejects unless the directory is missing, empty, or left by an interrupted restore. */

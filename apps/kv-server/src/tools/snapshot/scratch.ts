@@ -17,7 +17,14 @@ export function scratchIn(parent: string): Scratch {
   let directory: string | null = null
   const remove = (): void => {
     for (const signal of TERMINATION_SIGNALS) process.off(signal, interrupt)
-    if (directory !== null) rmSync(directory, { recursive: true, force: true, maxRetries: 3 })
+    try {
+      // This is synchronous, so that an interrupted command creates no further file.
+      if (directory !== null) rmSync(directory, { recursive: true, force: true, maxRetries: 10 })
+    } catch (error) {
+      process.stderr.write(
+        `Warning: delete the temporary directory ${directory}: ${String(error)}\n`,
+      )
+    }
   }
   const interrupt = (signal: NodeJS.Signals): void => {
     remove()

@@ -11,6 +11,7 @@ import { promisify } from 'node:util'
 import { crc32, createGunzip } from 'node:zlib'
 import { findFormat, findPacking } from '@coracle/cluster'
 import { SNAPSHOT_BLOCK_BYTES } from '@coracle/etcd-api'
+import { retryWhileBusy } from '@coracle/raft-core/internal'
 import yauzl from 'yauzl'
 import type { Scratch } from './scratch.ts'
 
@@ -75,7 +76,7 @@ async function unzip({ from, to }: Paths): Promise<void> {
       await pipeline(verified(zip, entry), createWriteStream(candidate))
       if (findFormat(await readFirstBlock(candidate)) !== undefined) {
         snapshots.push(entry.fileName)
-        await rename(candidate, to)
+        await retryWhileBusy(() => rename(candidate, to))
       }
       zip.readEntry()
     }
