@@ -80,6 +80,7 @@ install_programs() {
   has nginx || unpack nginx
   has promtool || unpack promtool || unpack prometheus
   has chromium || install chromium
+  has ip || install iproute2
   has systemd-analyze || install systemd
   has helm || micromamba create -q -y -p "$scratch/helm" -c conda-forge kubernetes-helm=4.2
   # The S3 server. Each test that needs it starts its own.
@@ -118,6 +119,12 @@ on_other_node() {
   local major=24
   if [ "$(node -p 'parseInt(process.versions.node)')" -ge 24 ]; then major=20; fi
   on_node "$major" "$@"
+}
+
+# copy_sources DIRECTORY: creates what a ZIP download contains.
+copy_sources() {
+  mkdir -p "$1" &&
+    git ls-files -coz --exclude-standard | tar -c --null --ignore-failed-read -T - | tar -x -C "$1"
 }
 
 prepare() {

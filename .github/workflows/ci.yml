@@ -1,4 +1,4 @@
-# Checks every change. The steps are in .ci/run, which also works on a contributor's machine.
+# Checks every change. The steps for Linux are in .ci/run, which also works on a contributor's machine.
 name: ci
 
 on:
@@ -28,3 +28,22 @@ jobs:
           node-version: 20
           package-manager-cache: false
       - run: .ci/run
+
+  platforms:
+    strategy:
+      fail-fast: false
+      matrix:
+        os: [windows-2025, macos-15]
+    runs-on: ${{ matrix.os }}
+    timeout-minutes: 60
+    steps:
+      - uses: actions/checkout@v5
+        with:
+          persist-credentials: false
+      - uses: actions/setup-node@v5
+        with:
+          node-version: 20
+          package-manager-cache: false
+      - run: npx -y pnpm@12 test
+      - run: npx -y pnpm@12 smoke
+        if: ${{ !cancelled() }}

@@ -1,11 +1,14 @@
 /** Tests every documented installation method for the libraries. */
 import { deepEqual } from 'node:assert/strict'
+import { once } from 'node:events'
 import { readFileSync } from 'node:fs'
+import { createServer } from 'node:http'
 import { join } from 'node:path'
 import { findBlocks, findInstallLines } from '../markdown.js'
 import { readManifest } from '../packing/archive.js'
 import { commitToBranch, git } from '../packing/branch.js'
 import { ownDependencies } from '../packing/dependencies.js'
+import { addToVendor } from '../packing/vendor-folder.js'
 import { MAIN_EXAMPLES, REPLICA_EXAMPLE, runExample } from './examples.js'
 import { newProject } from './home.js'
 
@@ -26,6 +29,11 @@ export const LIBRARY_TRIALS = [
     name: `${manager.name}: the first examples, each in an empty project`,
     isRare: true,
     run: (context) => tryExamples(manager, context),
+  })),
+  ...PACKAGE_MANAGERS.map((manager) => ({
+    name: `with ${manager.name}, an upgrade leaves one copy of each package`,
+    isRare: manager.name !== 'npm',
+    run: (context) => tryUpgrade(manager, context),
   })),
   { name: 'pnpm: its own line, after pnpm init', isRare: true, run: tryAfterPnpmInit },
   // Yarn 4 does not support git+file: URLs.
@@ -62,9 +70,53 @@ async function tryEveryInstallLine({ home }) {
 async function tryExamples({ add, node = 'node' }, { home }) {
   for (const example of MAIN_EXAMPLES) {
     const project = newProject(home)
+    const lookups = await recordLookups(project)
     await project.run(example.install.replace('npm install', add))
+    deepEqual(lookups, [])
     await runExample(project, example, node)
   }
+}
+
+/** Starts from a tarball that bundles its dependencies, as those of release 0.9 do. */
+async function tryUpgrade({ add, node = 'node' }, { home, packer }) {
+  const project = newProject(home)
+  const lookups = await recordLookups(project)
+  const bundled = await packer.standalone('@coracle/storage-memory')
+  const file = await addToVendor(bundled, join(project.folder, 'vendor'))
+  await project.run(`${add} @coracle/storage-memory@file:./vendor/${file}`)
+  await project.run(`${add} -D $(npx -y pnpm@12 -C ../coracle vendor simulator)`)
+  project.write(
+    'resolve.cjs',
+    `const { createRequire } = require('node:module')
+    for (const name of ['@coracle/storage-memory', '@coracle/simulator']) {
+      require(name)
+      const core = createRequire(require.resolve(name)).resolve('@coracle/raft-core')
+      require('node:assert').equal(core, require.resolve('@coracle/raft-core'))
+      require('node:assert').ok(!require(name + '/package.json').files.includes('bundled'))
+    }`,
+  )
+  await project.run(`${node} resolve.cjs`)
+  const { dependencies } = readManifest(project.folder)
+  deepEqual(Object.keys(dependencies).sort(), ['@coracle/raft-core', '@coracle/storage-memory'])
+  deepEqual(lookups, [])
+}
+
+/** Gives the project an empty registry for `@coracle`, and returns the list of its requests. */
+async function recordLookups(project) {
+  const lookups = []
+  const registry = createServer((request, response) => {
+    lookups.push(request.url)
+    response.writeHead(404).end()
+  })
+  await once(registry.listen(0, '127.0.0.1').unref(), 'listening')
+  const url = `http://127.0.0.1:${registry.address().port}`
+  project.write('.npmrc', `@coracle:registry=${url}`)
+  const yarn = {
+    npmScopes: { coracle: { npmRegistryServer: url } },
+    unsafeHttpWhitelist: ['127.0.0.1'],
+  }
+  project.write('.yarnrc.yml', JSON.stringify(yarn))
+  return lookups
 }
 
 /**

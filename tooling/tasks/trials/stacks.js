@@ -44,6 +44,8 @@ async function installExamples(home, ...tools) {
   const project = newProject(home)
   await project.installTools(...tools)
   for (const { install } of MAIN_EXAMPLES) await project.run(install)
+  // The second copy for `TYPED_PROGRAM`.
+  await project.run('cp -r node_modules/@coracle/raft-core/cjs copy')
   return project
 }
 
@@ -64,7 +66,7 @@ function tryDeno(project) {
 }
 
 /**
- * Checks that multiple copies of a library (bundled, ESM and CommonJS) work together in one
+ * Checks that multiple copies of a library (ESM and CommonJS) work together in one
  * process.
  */
 async function tryCopies(project) {
@@ -82,8 +84,8 @@ async function tryCopies(project) {
 
     const server = await startServer()
     const error = await server.client.compact(1_000).catch((reason) => reason)
-    for (const type of [ClientError, commonJs('etcd-client').ClientError])
-      ok(error.constructor !== type && error instanceof type, 'an error of another copy')
+    const type = commonJs('etcd-client').ClientError
+    ok(error.constructor !== type && error instanceof type, 'an error of another copy')
     await server.close()
 
     const machine = defineMachine({ initial: () => ({}), commands: {} })
@@ -138,7 +140,7 @@ function runJest(project, args) {
 }
 
 /**
- * A test program that compiles only if two bundled copies of the same package have compatible
+ * A test program that compiles only if two copies of the same package have compatible
  * types.
  */
 const TYPED_PROGRAM = `
@@ -147,8 +149,8 @@ const TYPED_PROGRAM = `
   import type { EtcdClient } from '@coracle/etcd-client'
   import { defineMachine, startReplica } from '@coracle/replica'
   import { database, table, typed } from '@coracle/tables'
-  import type { Writer as One } from './node_modules/@coracle/replica/bundled/raft-core/cjs/codec/index.js'
-  import type { Writer as Other } from './node_modules/@coracle/etcd-api/bundled/raft-core/cjs/codec/index.js'
+  import type { Writer as One } from './node_modules/@coracle/raft-core/cjs/codec/index.js'
+  import type { Writer as Other } from './copy/codec/index.js'
 
   export const passClassWithPrivateFields = (writer: One): Other => writer
 
