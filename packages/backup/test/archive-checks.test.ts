@@ -39,8 +39,10 @@ test('a new agent replaces a backup whose full backup is missing', async () => {
 })
 
 test('a new agent replaces a backup that lacks a file which the status reports', async () => {
-  const { to, changes, start } = await newArchive()
-  const last = changes.findLast(({ after, revision }) => after < revision)!
+  const { client, to, changes, start } = await newArchive()
+  // The agent may have written a later file without reporting it.
+  const reported = (await fetchStatus(client))!.revision
+  const last = changes.findLast(({ after, revision }) => after < revision && revision <= reported)!
   for (const { name } of changes) if (name >= last.name) await rm(join(to, name))
   const damage = `the file after revision ${last.after} is missing`
   expect(await start()).toMatchObject({ chain: null, damage })
