@@ -10,7 +10,7 @@ const PRIVATE = {
   cluster: ['dropped', 'main'],
   'etcd-api': ['JsonError', 'LongResponse'],
   'etcd-client': ['idleWatches', 'trusted'],
-  'grpc-server': ['delayed', 'Http2Error', 'Http2Request', 'waiting'],
+  'grpc-server': ['delayed', 'Http2Error', 'waiting'],
   'kv-state-machine': ['dropped', 'KeyList', 'STORED'],
   'raft-core': ['CopyError', 'readState'],
   replica: ['TooLarge'],
