@@ -8,6 +8,8 @@ import { MAX_HANDSHAKE_BYTES } from './handshake.ts'
 const MAX_SILENT_INTERVALS = 4
 /** Up to this size, coalescing a batch into one buffer is cheaper than separate writes. */
 const MAX_JOINED_BYTES = 65_536
+/** Windows reports a write to a closed connection as ECONNABORTED. */
+const CLOSED_BY_PEER: ReadonlySet<unknown> = new Set(['ECONNRESET', 'EPIPE', 'ECONNABORTED'])
 
 /** The peer closed the connection before sending any data or completing a TLS handshake. */
 export class HangUp extends Error {}
@@ -41,7 +43,7 @@ export class Connection {
     socket.on('drain', () => this.#drained())
     socket.once('secureConnect', () => (this.#isAnswered = true))
     socket.on('error', (error: NodeJS.ErrnoException) => {
-      if (error.code === 'ECONNRESET' || error.code === 'EPIPE') this.#closedByPeer(error)
+      if (CLOSED_BY_PEER.has(error.code)) this.#closedByPeer(error)
       else this.destroy(error)
     })
     socket.on('end', () => this.#closedByPeer(new Error('the peer closed the connection')))

@@ -1,6 +1,6 @@
 /** Connects to a peer and performs the handshake. */
 import type { NodeId } from '@coracle/raft-core'
-import { outboundTls, placeToCall } from '@coracle/raft-core/transport'
+import { outboundTls, placeToCall, withServerName } from '@coracle/raft-core/transport'
 import { connect as connectPlain, type Socket } from 'node:net'
 import { connect as connectSecure } from 'node:tls'
 import { Connection } from './connection.ts'
@@ -45,7 +45,8 @@ export async function dial(
 function openSocket(options: Resolved, address: string): Socket {
   const { secure, ...where } = placeToCall(address, options)
   const tls = secure ? options.tls : null
-  return tls === null ? connectPlain(where) : connectSecure({ ...outboundTls(tls), ...where })
+  if (tls === null) return connectPlain(where)
+  return connectSecure({ ...withServerName(outboundTls(tls), where), ...where })
 }
 
 function handshake(connection: Connection, options: Resolved, call: Call): Promise<Welcome> {

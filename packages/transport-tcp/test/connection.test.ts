@@ -1,7 +1,7 @@
-import type { Socket } from 'node:net'
+import { Socket } from 'node:net'
 import { Duplex } from 'node:stream'
 import { expect, onTestFinished, test, vi } from 'vitest'
-import { Connection } from '../src/connection.ts'
+import { Connection, HangUp } from '../src/connection.ts'
 
 test('the keepalive timeout is suspended while backpressure pauses the connection', () => {
   vi.useFakeTimers()
@@ -17,3 +17,13 @@ test('the keepalive timeout is suspended while backpressure pauses the connectio
   vi.advanceTimersByTime(40)
   expect(connection.closed).toBe(true)
 })
+
+test.each(['ECONNRESET', 'EPIPE', 'ECONNABORTED'])(
+  '%s before any data is a hang-up',
+  async (code) => {
+    const socket = new Socket()
+    const connection = new Connection(socket, { keepaliveMs: 60_000, handshakeTimeoutMs: 60_000 })
+    socket.destroy(Object.assign(new Error(code), { code }))
+    expect(await new Promise((resolve) => connection.onClosed(resolve))).toBeInstanceOf(HangUp)
+  },
+)

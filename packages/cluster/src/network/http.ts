@@ -9,9 +9,9 @@ import {
   type IncomingMessage,
   request as plainRequest,
 } from 'node:http'
-import { type RequestOptions, request as secureRequest } from 'node:https'
+import { request as secureRequest } from 'node:https'
 import type { Socket } from 'node:net'
-import { outboundTls } from '@coracle/raft-core/transport'
+import { outboundTls, withServerName } from '@coracle/raft-core/transport'
 import type { TlsMaterial } from '@coracle/transport-tcp'
 import type { Endpoint } from './network.ts'
 
@@ -70,13 +70,15 @@ export class HttpClient {
   }
 
   async post(
-    to: Pick<RequestOptions, 'host' | 'port' | 'servername'>,
+    to: { readonly host: string; readonly port: number; readonly servername?: string | undefined },
     body: string,
   ): Promise<string> {
     const tls = this.#tls
     const options = { ...to, method: 'POST', path: PATH, agent: false, timeout: this.#timeoutMs }
     const request =
-      tls === undefined ? plainRequest(options) : secureRequest({ ...options, ...outboundTls(tls) })
+      tls === undefined
+        ? plainRequest(options)
+        : secureRequest(withServerName({ ...options, ...outboundTls(tls) }, to))
     request.on('timeout', () => request.destroy(new Error('timed out')))
     // Prevent an unhandled `error` event. The awaited calls below report the error.
     request.on('error', () => {})

@@ -1,4 +1,5 @@
 /** Network transport options and defaults. */
+import { isIP } from 'node:net'
 import { type ConnectionOptions, createSecureContext, type SecureContextOptions } from 'node:tls'
 import { checkObject, flag, list, omitUndefined, positive, text } from '../arguments.ts'
 import { type Endpoint, parseEndpoint } from './endpoint.ts'
@@ -100,10 +101,18 @@ function parseTls(tls: ClientTls): ConnectionOptions {
   const context = ca ? { ...tls, ...trustAuthorities(ca), allowPartialTrustChain } : tls
   // An explicit CA enables verification even if NODE_TLS_REJECT_UNAUTHORIZED=0 is set.
   const strict = ca ? { rejectUnauthorized: true } : {}
-  return {
+  const options = {
     ...strict,
     ...omitUndefined(tls),
     checkServerIdentity,
     secureContext: createSecureContext(context),
+  }
+  const { servername = '' } = tls
+  if (isIP(servername) === 0) return options
+  // An IP address is verified but not sent (RFC 6066, section 3), because Node 26 rejects it.
+  return {
+    ...options,
+    servername: '',
+    checkServerIdentity: (_, certificate) => checkServerIdentity(servername, certificate),
   }
 }

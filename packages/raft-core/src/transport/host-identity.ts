@@ -1,5 +1,6 @@
-/** The default check of a certificate against a host name or an IP address. */
+/** Names the host of a TLS connection, and checks a certificate against that name. */
 import { builtinModule } from '../builtin.ts'
+import type { Place } from './address.ts'
 
 export interface Certificate {
   readonly raw: Uint8Array
@@ -10,6 +11,7 @@ interface NodeTls {
 }
 
 interface NodeNet {
+  isIP(host: string): number
   isIPv6(host: string): boolean
 }
 
@@ -29,4 +31,28 @@ export function checkHostIdentity(host: string, certificate: Certificate): Error
   // A certificate cannot contain a zone, such as the `%eth0` of a link-local address.
   const address = host.replace(/%.*/, '')
   return new X509Certificate(certificate.raw).checkIP(address) === undefined ? mismatch : undefined
+}
+
+/**
+ * Adds the server name (SNI) for a connection to `place`, which `tls.connect` does not derive from
+ * the host. An IP address is verified but not sent (RFC 6066, section 3), because Node 26 rejects it.
+ * As in Node, an empty `servername` sends no name.
+ *
+ * @internal
+ */
+export function withServerName<Tls extends object, Shown>(
+  tls: Tls & {
+    readonly servername?: string | undefined
+    readonly checkServerIdentity: (host: string, certificate: Shown) => Error | undefined
+  },
+  place: Place,
+): Tls & { readonly servername: string } {
+  const name = tls.servername || ('path' in place ? 'localhost' : place.host)
+  const isSent = tls.servername !== '' && (builtinModule('node:net') as NodeNet).isIP(name) === 0
+  return {
+    ...tls,
+    servername: isSent ? name.replace(/\.$/, '') : '',
+    checkServerIdentity: (_: string, certificate: Shown) =>
+      tls.checkServerIdentity(name, certificate),
+  }
 }

@@ -17,6 +17,7 @@ export type { Caller, CallerHandlers } from './caller-verifier.ts'
 export { ConnectionLimit, type InboundSocket } from './connection-limit.ts'
 export { type PeerReports, Reconnector } from './reconnector.ts'
 export type { TransportEvent } from './event.ts'
+export { withServerName } from './host-identity.ts'
 export type { NetworkTransport } from './network-transport.ts'
 export {
   NETWORK_OPTIONS,
