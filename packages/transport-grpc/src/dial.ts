@@ -1,9 +1,9 @@
 /** Opens gRPC channels to peers. */
-import { formatAddress, outboundTls, placeToCall } from '@coracle/raft-core/transport'
-import { type ChannelOptions, Client, credentials, type ChannelCredentials } from '@grpc/grpc-js'
-import { isIP } from 'node:net'
+import { outboundTls, placeToCall, withServerName } from '@coracle/raft-core/transport'
+import { type ChannelOptions, type Client, credentials } from '@grpc/grpc-js'
 import { createSecureContext } from 'node:tls'
-import type { Resolved, TlsMaterial } from './options.ts'
+import { DedicatedClient } from './dedicated-client.ts'
+import type { Resolved } from './options.ts'
 
 /**
  * Placeholder SNI name for peers addressed by IP. grpc-js always sends SNI, which must not be an IP
@@ -15,7 +15,7 @@ const NO_SERVER_NAME = 'address.invalid'
  * Matches a connection that closed before any response. grpc-js reports this only in the error
  * message.
  */
-const HANG_UP = /Last error: (Failed to connect|.*\b(ECONNRESET|EPIPE)\b)/
+const HANG_UP = /Last error: (Failed to connect|.*\b(ECONNRESET|ECONNABORTED|EPIPE)\b)/
 /**
  * A stricter pattern for TLS, because a close after the handshake may mean that the peer rejected
  * the certificate.
@@ -35,14 +35,15 @@ export function openClient(
 ): Client {
   const channel = { ...channelOptions(options), ...(isBulk ? {} : pingOptions(options)) }
   const place = placeToCall(address, options)
-  const target =
-    'path' in place ? `unix:${place.path}` : `dns:${formatAddress(place.host, place.port)}`
   const tls = place.secure ? options.tls : null
-  if (tls === null) return new Client(target, credentials.createInsecure(), channel)
-  const name = outboundTls(tls).servername || ('path' in place ? 'localhost' : place.host)
-  return new Client(target, createCredentials(tls, name), {
+  if (tls === null) return new DedicatedClient(place, credentials.createInsecure(), channel)
+  const outbound = withServerName(outboundTls(tls), place)
+  const { servername, checkServerIdentity, rejectUnauthorized } = outbound
+  const verification = { checkServerIdentity, rejectUnauthorized }
+  const secure = credentials.createFromSecureContext(createSecureContext(outbound), verification)
+  return new DedicatedClient(place, secure, {
     ...channel,
-    'grpc.ssl_target_name_override': isIP(name) === 0 ? name : NO_SERVER_NAME,
+    'grpc.ssl_target_name_override': servername || NO_SERVER_NAME,
   })
 }
 
@@ -69,20 +70,9 @@ function channelOptions(options: Resolved): ChannelOptions {
     ...sharedOptions(options),
     'grpc.initial_reconnect_backoff_ms': options.minReconnectMs,
     'grpc.max_reconnect_backoff_ms': options.maxReconnectMs,
-    // Disable connection sharing (snapshots need their own connection), retry buffering, and HTTP
-    // proxies from the environment.
-    'grpc.use_local_subchannel_pool': 1,
+    // Disable retries, which would resend messages, and HTTP proxies from the environment.
     'grpc.enable_retries': 0,
     'grpc.enable_http_proxy': 0,
     'grpc.service_config_disable_resolution': 1,
   }
-}
-
-function createCredentials(tls: TlsMaterial, expectedName: string): ChannelCredentials {
-  const outbound = outboundTls(tls)
-  const { checkServerIdentity: check, rejectUnauthorized } = outbound
-  return credentials.createFromSecureContext(createSecureContext(outbound), {
-    checkServerIdentity: (_, certificate) => check(expectedName, certificate),
-    rejectUnauthorized,
-  })
 }

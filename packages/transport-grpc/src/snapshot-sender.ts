@@ -122,8 +122,8 @@ class Call {
     // Ignore errors here, because a status event with the same details always follows.
     this.#call.on('error', () => {})
     this.#call.on('status', ({ code, details }) => {
-      if (code === status.OK) this.#resolve()
-      else this.#fail(to, details)
+      if (code === status.OK && this.isIdentified) this.#resolve()
+      else this.#fail(to, details || 'the peer ended the stream')
     })
     if (hasBulk) expectKeepalives(this.#call, keepaliveMs, (why) => this.#fail(to, why))
     this.held = new Promise((resolve) => {

@@ -57,3 +57,14 @@ test('detects a peer restart from its handshake while its proxy is unresponsive'
   while (a.down.length === 0) await visit()
   expect(a.down).toEqual(['b'])
 })
+
+test.for([{}, { tls }])('closes each attempt that a frozen peer ignores (%#)', async (options) => {
+  const sockets: Socket[] = []
+  const address = await startProxy((socket) => sockets.push(socket.on('error', () => {}).resume()))
+  const a = await startNode('a', { ...EAGER, ...options, handshakeTimeoutMs: 50 })
+  a.transport.setPeers([{ id: 'b', address }])
+  await until(() => sockets.length > 2 && sockets[0]!.closed)
+  await a.transport[Symbol.asyncDispose]()
+  await until(() => sockets.every(({ closed }) => closed))
+  expect(a.down).toEqual([])
+})

@@ -52,17 +52,6 @@ test.each(['TLSv1.2', 'TLSv1.3'] as const)(
   },
 )
 
-test('an IP address is not sent as the server name', async () => {
-  const names: unknown[] = []
-  const node = await startNode('b', {
-    tls: { ...tls, checkCaller: async ({ servername }) => void names.push(servername) },
-  })
-  const peer = await startNode('a', { tls })
-  peer.transport.setPeers([{ id: 'b', address: node.address }])
-  await until(() => names.length > 0)
-  expect(names[0]).toBe('address.invalid')
-})
-
 test('a TLS port also serves HTTP', async () => {
   const server = createServer((_request, response) => response.end('hello'))
   const node = await startNode('b', {
@@ -172,4 +161,32 @@ test('an exception in onHttp closes only that connection', async () => {
   })
   await expect(fetch(`http://${node.address}/`)).rejects.toThrow('fetch failed')
   expect(warn.mock.calls[0]?.[0]).toBe('the onHttp callback failed: Error: bug')
+})
+
+test.for([
+  { host: 'localhost', named: {}, sent: 'localhost', verified: 'localhost' },
+  { host: '127.0.0.1', named: {}, sent: 'address.invalid', verified: '127.0.0.1' },
+  { host: '127.0.0.1', named: { servername: 'b.test.' }, sent: 'b.test', verified: 'b.test.' },
+  { host: 'localhost', named: { servername: '::2' }, sent: 'address.invalid', verified: '::2' },
+  { host: 'localhost', named: { servername: '' }, sent: 'address.invalid', verified: 'localhost' },
+])('the server name for $host with $named is $sent', async ({ host, named, ...expected }) => {
+  const names: { sent?: unknown; verified?: string } = {}
+  const node = await startNode('b', {
+    tls: { ...tls, checkCaller: async ({ servername }) => void (names.sent = servername) },
+  })
+  const peer = await startNode('a', {
+    tls: { ...tls, ...named, checkServerIdentity: (name) => void (names.verified = name) },
+  })
+  peer.transport.setPeers([{ id: 'b', address: `${host}:${node.port}` }])
+  await until(() => peer.events.length > 0)
+  expect(names).toEqual(expected)
+})
+
+test('a caller without a certificate is rejected', async () => {
+  using _ = captureWarnings(/tls needs key and cert/)
+  const node = await startNode('b', { tls })
+  const caller = await startNode('a', { tls: { ca: tls.ca } })
+  caller.transport.setPeers([{ id: 'b', address: node.address }])
+  await until(() => caller.events.length > 0 && refusals(node).length > 0)
+  expect(caller.events[0]).toMatchObject({ type: 'peer-unreachable' })
 })
