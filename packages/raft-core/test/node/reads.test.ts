@@ -318,6 +318,29 @@ describe('read { maxLagMs }', () => {
     expect([first.state(), stale.state()]).toEqual(['done', 'waiting'])
   })
 
+  test.each(['pending', 'answered'])(
+    'a late response to an old, %s request does not count for a newer request',
+    async (state) => {
+      await using world = await clocked()
+      world.loses = ({ to, type }) => to === 'b' && type !== 'heartbeat'
+      const old = reading(world, 'b')
+      await world.settle()
+      const response = only(world.sent, 'read-index-reply')[0]!
+      if (state === 'answered') await world.deliver(response)
+      const written = watchOutcome(world.at('a').node.propose(text('x')))
+      await world.tick(4)
+      const newer = reading(world, 'b')
+      await world.settle()
+      await world.deliver(response)
+      const bounded = readingAs(world, 'b', { maxLagMs: 100 })
+      await world.settle()
+      expect([old.state(), newer.state(), bounded.state()]).toEqual(['done', 'waiting', 'waiting'])
+      world.heal()
+      await world.tick(10)
+      expect(bounded.value()).toBeGreaterThanOrEqual(written.value()!.index)
+    },
+  )
+
   test('a partitioned follower serves reads only until maxLagMs has elapsed', async () => {
     await using world = await clocked()
     reading(world, 'b')
