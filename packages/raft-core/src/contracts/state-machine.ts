@@ -24,7 +24,7 @@ export interface StateMachine<Result = unknown> {
    *
    * Keep the value up to date, for example in a getter. The node reads it again after `restore`, so
    * that it applies no command twice if the snapshot includes later commands than it should. That
-   * check needs the value to change, so it can miss them if a crash makes the node repeat a restore.
+   * check needs the value to change, so the node can only warn if a crash makes it repeat a restore.
    */
   readonly durableIndex: LogIndex
 

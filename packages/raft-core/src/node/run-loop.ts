@@ -144,7 +144,7 @@ export class RunLoop<Result> {
     this.operations = new Operations({ raft, scheduler, ticker, options, transport })
     const writes = new WriteQueue(storage, (work) => lifetime.spawn(work))
     this.#writes = writes
-    const snapshots = parts.adapter.snapshots({ raft, storage, lifetime, scheduler, environment })
+    const snapshots = parts.adapter.snapshots({ ...parts, lifetime, scheduler })
     const applier = new Applier({ ...parts, snapshots, proposals: this.#proposals })
     this.#applier = applier
     const shared = { scheduler, ticker, lifetime, writes, applier, snapshots }

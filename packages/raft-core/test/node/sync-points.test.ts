@@ -229,6 +229,63 @@ describe('a lagging follower', () => {
     expect(machineOf(world, 'c').state).toEqual(numbers(10))
   })
 
+  /** Makes the leader's current copy unreadable. */
+  async function corruptCopy(world: World, step: string): Promise<void> {
+    const { node, storage } = world.at('a')
+    await Promise.all([node.snapshot(), world.settle()])
+    const copy = storage.disk.snapshot
+    const readSnapshot = storage.readSnapshot.bind(storage)
+    const error = Object.assign(new Error('replace this member'), { code: 'CORRUPT' })
+    async function* chunks(): AsyncGenerator<Uint8Array> {
+      yield text('["0","1",')
+      throw error
+    }
+    storage.readSnapshot = async () => {
+      if (storage.disk.snapshot !== copy) return readSnapshot()
+      if (step === 'opened') throw error
+      return { meta: copy!.meta, bytes: copy!.bytes.length, chunks: chunks() }
+    }
+  }
+
+  test.each(['opened', 'read'])('receives a new copy if the first cannot be %s', async (step) => {
+    await using world = await lagBehind()
+    await corruptCopy(world, step)
+    await world.tick(30)
+    expect(machineOf(world, 'c').state).toEqual(numbers(10))
+    expect(machineOf(world, 'a').snapshots).toBe(2)
+    expect(world.at('a').warnings).toEqual([expect.stringContaining('(CORRUPT). No data is lost')])
+  })
+
+  test('leaves no unreadable copy behind if it disconnects', async () => {
+    await using world = await lagBehind()
+    await corruptCopy(world, 'read')
+    for (let tick = 0; tick < 30 && world.at('a').warnings.length === 0; tick++) await world.tick()
+    world.isolate('c')
+    await write(world, numbers(10))
+    expect(machineOf(world, 'a').snapshots).toBe(1)
+    expect(world.at('a').storage.disk.snapshot?.bytes).toHaveLength(0)
+  })
+
+  test.each([
+    [12, []],
+    [13, [expect.stringMatching(/still 13 after .* entry 12.*applied twice/)]],
+  ])(
+    'warns if a repeated restore may be of a late snapshot (index %i)',
+    async (index, warnings) => {
+      await using world = await lagBehind()
+      const { syncs, database } = machineOf(world, 'c')
+      syncs.isShut = true
+      await world.tick(6)
+      await write(world, ['10'])
+      await world.tick(3)
+      syncs.failure = new Error('power failure')
+      syncs.open()
+      await world.settle()
+      const stateMachine = changed(new SyncedListMachine(database), { durableIndex: index })
+      expect((await world.restart('c', { ...OPTIONS, stateMachine })).warnings).toEqual(warnings)
+    },
+  )
+
   test('causes no copy while it does not respond', async () => {
     await using world = await startCluster('a', 'b', 'c')
     world.isolate('c')

@@ -388,8 +388,8 @@ export class Host {
       environment: life.environment,
       checkInvariants: true,
       handOver: true,
-      // Faults cause warnings all the time, and the trace already shows their causes.
-      onWarning: () => {},
+      // Warnings are not printed: faults cause them all the time, and the trace shows their causes.
+      onWarning: (message) => this.synced?.handleWarning(message),
       trace: (event) => {
         if (!life.isAlive) return
         if (event.type === 'role-changed') this.#leads = event.role === 'leader'

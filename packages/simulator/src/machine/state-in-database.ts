@@ -26,8 +26,6 @@ export interface Version {
   readonly syncPoint: string | null
   /** The last sync point that this node saved, for the invariant checks. A restore keeps it. */
   readonly saved: SnapshotMeta | null
-  /** True from a restore until the next sync point. A restart then repeats the restore. */
-  readonly isRestoring: boolean
 }
 
 export const NO_DATA = { base: null, commands: [], lastIndex: 0 } as const
@@ -50,7 +48,6 @@ export class StateInDatabase {
     storedIndex: 0,
     syncPoint: null,
     saved: null,
-    isRestoring: false,
   })
   readonly random: Random
   readonly isLate: boolean
@@ -61,6 +58,8 @@ export class StateInDatabase {
   readonly isSnapshotLive: boolean
   /** True if the node cannot start, because its state is ahead of its log after a late snapshot. */
   isUnusable = false
+  /** The node has warned, since it started, that it may apply the commands up to here twice. */
+  repeatableIndex: LogIndex = 0
   #hasFaults = true
   readonly #parts: Parts
   readonly #hanging: (() => void)[] = []
@@ -81,11 +80,10 @@ export class StateInDatabase {
   }
 
   crash(): void {
+    this.repeatableIndex = 0
     const before = this.database.current
     this.database = this.database.afterPowerFailure(this.random)
     if (this.database.current !== before) this.#parts.injected('database rolled back')
-    // A node trusts `durableIndex` after a restore only if it has changed, because it may be a constant.
-    if (this.isLate && this.database.current.isRestoring) this.database.commit({ storedIndex: 0 })
     this.sync()
   }
 
@@ -131,6 +129,12 @@ export class StateInDatabase {
     const { syncPoint, compactedIndex } = this.#parts.disk
     const isCovered = (syncPoint?.position.index ?? 0) >= compactedIndex
     assert(isCovered, 'a snapshot is discarded only after a sync point has replaced it')
+  }
+
+  /** After a repeated restore, a node cannot tell a late snapshot from a constant `durableIndex`. */
+  handleWarning(message: string): void {
+    if (this.isLate && message.includes('applied twice'))
+      this.repeatableIndex = this.database.current.storedIndex
   }
 
   /** Whether a node that failed to start had a valid reason. */

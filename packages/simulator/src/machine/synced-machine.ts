@@ -56,7 +56,9 @@ class SyncedMachine implements StateMachine {
   apply(commands: readonly Command[]): readonly unknown[] | Promise<readonly unknown[]> {
     this.#checkIdle()
     const { storedIndex, lastIndex } = this.#database.current
-    const fresh = commands.filter(({ index }) => index <= storedIndex || index > lastIndex)
+    const fresh = commands
+      .filter(({ index }) => index > this.#state.repeatableIndex)
+      .filter(({ index }) => index <= storedIndex || index > lastIndex)
     const commit = (results: readonly unknown[]): readonly unknown[] => {
       for (const command of fresh) this.#commit(command)
       return [...Array.from({ length: commands.length - fresh.length }), ...results]
@@ -77,8 +79,7 @@ class SyncedMachine implements StateMachine {
 
   saveSyncPoint(syncPoint: string): Promise<void> {
     this.#checkIdle()
-    const saved = JSON.parse(syncPoint) as SnapshotMeta
-    this.#database.commit({ syncPoint, saved, isRestoring: false })
+    this.#database.commit({ syncPoint, saved: JSON.parse(syncPoint) as SnapshotMeta })
     return this.#during(this.#wait(2).then(() => this.#state.sync()))
   }
 
@@ -132,7 +133,7 @@ class SyncedMachine implements StateMachine {
     const { header } = await splitHeader(replay(base))
     const { index: lastIndex, storedIndex = lastIndex } = header
     const syncPoint = header.syncPoint ?? random.pick([null, before.syncPoint])
-    this.#database.commit({ storedIndex, syncPoint, isRestoring: true })
+    this.#database.commit({ storedIndex, syncPoint })
     await this.#wait(random.pick([1, 10]))
     await this.#observed.restore(replay(base))
     this.#database.commit({ base, lastIndex })

@@ -52,7 +52,7 @@ const UNREAD: Sending['source'] = { hasFailed: () => false, close: () => {} }
 
 interface Dependencies {
   readonly raft: Raft
-  readonly snapshots: Pick<StateSnapshots, 'read'>
+  readonly snapshots: Pick<StateSnapshots, 'read' | 'isDisposable'>
   readonly transport: Transport
   readonly store: SnapshotStore
   readonly retention: LogRetention
@@ -258,20 +258,21 @@ export class SnapshotSender {
 
   /**
    * Streams the snapshot to the follower. Resolves with null on success, or with the cause of a
-   * failed transfer. Throws a fatal error if the local snapshot cannot be read.
+   * failed transfer. Throws a fatal error if a snapshot that the node needs cannot be read.
    */
   async #stream(
     message: InstallSnapshot,
     sending: Sending,
   ): Promise<{ readonly cause: unknown } | null> {
-    const { transport, lifetime } = this.#parts
+    const { snapshots, transport, lifetime } = this.#parts
+    const { isDisposable = false } = snapshots
     const open = (held: HeldSnapshot): Promise<SnapshotRest> => this.#open(sending, held)
     try {
       lifetime.signal.throwIfAborted()
       await transport.sendSnapshot(message, open, { signal: sending.controller.signal })
       return null
     } catch (cause) {
-      if (sending.source.hasFailed() && !lifetime.signal.aborted) throw cause
+      if (sending.source.hasFailed() && !isDisposable && !lifetime.signal.aborted) throw cause
       return { cause }
     } finally {
       // Clean up even if the connection failed before any snapshot data was read.

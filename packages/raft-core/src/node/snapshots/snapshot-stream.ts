@@ -188,6 +188,22 @@ export function watchFailure(
   }
 }
 
+/** Passes read errors to `fail`. Unlike a generator, it also closes a source that was never read. */
+export function catching(
+  chunks: AsyncIterable<Uint8Array>,
+  fail: (error: unknown) => never,
+): AsyncIterable<Uint8Array> {
+  return {
+    [Symbol.asyncIterator]() {
+      const source = chunks[Symbol.asyncIterator]()
+      return {
+        next: () => Promise.resolve(source.next()).catch(fail),
+        return: async () => source.return?.() ?? { done: true, value: undefined },
+      }
+    },
+  }
+}
+
 /** Closes the iterator without waiting, because the source may hang. */
 export function closeIterator(iterator: AsyncIterator<Uint8Array>): void {
   iterator.return?.().catch(() => {})

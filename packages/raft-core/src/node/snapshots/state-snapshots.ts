@@ -9,6 +9,7 @@ import type { Storage, Stored, StoredSnapshot } from '../../contracts/storage.ts
 import type { Environment } from '../../environment.ts'
 import type { Raft } from '../../protocol/raft.ts'
 import { type LogIndex, type NodeId, ORIGIN, type SnapshotMeta } from '../../types.ts'
+import type { Warn } from '../../warnings.ts'
 import type { Lifetime } from '../lifetime.ts'
 import type { Scheduler } from '../scheduler.ts'
 import type { StateReader } from './state-reader.ts'
@@ -35,7 +36,7 @@ export interface StateAdapter<Result> {
   /** Says that the state ends at `index`, before the start of the log, and what to do. */
   describeGap(index: LogIndex): string
   /** Restores the snapshot in the storage, if the state needs it. Called once, at startup. */
-  start(storage: Storage): Promise<StartedState>
+  start(storage: Storage, warn: Warn): Promise<StartedState>
   /** Creates the snapshot handling of the running node. */
   snapshots(node: RunningNode): StateSnapshots
 }
@@ -53,6 +54,7 @@ export interface RunningNode {
   readonly lifetime: Pick<Lifetime, 'signal' | 'spawn'>
   readonly scheduler: Scheduler
   readonly environment: Environment
+  readonly onSnapshotFailure: Warn
 }
 
 export function indexOf(snapshot: SnapshotMeta | null): LogIndex {
@@ -99,6 +101,11 @@ export interface StateSnapshots {
   readonly needsInitial?: boolean
   /** False if the latest snapshot is only a sync point, which cannot be read. Default true. */
   readonly hasData?: boolean
+  /**
+   * True if the node can continue without the latest snapshot. If reading it fails, `hasData` becomes
+   * false, so that the state is copied again. Default false.
+   */
+  readonly isDisposable?: boolean
   /**
    * True while `prepare` or `take` is reading the live state. Commands must not be applied during
    * that time.

@@ -1,6 +1,6 @@
 import { isDiskFull } from '../../contracts/disk-space.ts'
 import type { StoredSnapshot } from '../../contracts/storage.ts'
-import { assert } from '../../errors.ts'
+import { assert, RaftError } from '../../errors.ts'
 import type { LogIndex, SnapshotMeta } from '../../types.ts'
 import {
   encodeSyncPoint,
@@ -11,6 +11,7 @@ import {
 } from './sync-point.ts'
 import { withClusterId } from './durable-state.ts'
 import { discardSnapshot, indexAfterRestore, MemoryState, restoreSnapshot } from './memory-state.ts'
+import { catching } from './snapshot-stream.ts'
 import type { StateReader } from './state-reader.ts'
 import {
   FIND_THE_STATE,
@@ -38,7 +39,7 @@ export function syncedAdapter<Result>(
       `the newest sync point of the state machine ends at ${index}: ${FIND_THE_STATE}`,
     // The storage has a newer snapshot only if a restore is pending: after a crash, a backup restore
     // or an import, or when sync points are first used.
-    async start(storage) {
+    async start(storage, warn) {
       const copy = indexOf(stored.snapshot) > 0 ? stored.snapshot : null
       let appliedIndex = Math.max(indexAtStart, indexOf(own))
       if (own !== null) await replayToSyncPoint(storage, stored, machine)
@@ -49,6 +50,7 @@ export function syncedAdapter<Result>(
         const reported = machine.durableIndex ?? 0
         const restoredIndex = reported === indexAtStart ? 0 : reported
         appliedIndex = indexAfterRestore(stored, restoredIndex)
+        if (reported > appliedIndex) warn(describeUnchangedIndex(appliedIndex, reported))
         const meta = withClusterId(copy, stored.owner?.cluster ?? null)
         await machine.saveSyncPoint(encodeSyncPoint(id, meta))
       }
@@ -60,6 +62,15 @@ export function syncedAdapter<Result>(
       return new SyncedState({ ...node, machine, indexAtStart, copies })
     },
   }
+}
+
+function describeUnchangedIndex(snapshotIndex: LogIndex, durableIndex: LogIndex): string {
+  return (
+    `the state machine's durableIndex is still ${durableIndex} after restoring the snapshot of ` +
+    `entry ${snapshotIndex}, and the node applies the commands in between. That is correct if ` +
+    'restore does not update durableIndex. Otherwise, the snapshot was read too late, and they are ' +
+    'applied twice: replace this member, and start the read before snapshot returns, or in prepareSnapshot'
+  )
 }
 
 interface Dependencies extends RunningNode {
@@ -82,6 +93,8 @@ class SyncedState implements StateSnapshots {
   #stored: SnapshotMeta | null = null
   /** Whether that snapshot is this node's own copy, which a sync point covers. */
   #isOwnCopy = false
+  /** Whether reading that copy has failed. It must still be discarded. */
+  #isLost = false
   #isSyncing = false
   /** The last command that this node has applied, or 0 if there was none since the last restore. */
   #commandIndex: LogIndex = 0
@@ -91,7 +104,11 @@ class SyncedState implements StateSnapshots {
   }
 
   get hasData(): boolean {
-    return this.#stored !== null
+    return this.#stored !== null && !this.#isLost
+  }
+
+  get isDisposable(): boolean {
+    return this.#stored !== null && this.#isOwnCopy
   }
 
   get isReadingState(): boolean {
@@ -107,7 +124,7 @@ class SyncedState implements StateSnapshots {
   }
 
   async sync(meta: SnapshotMeta): Promise<SnapshotInterval> {
-    const hadData = this.hasData
+    const hadData = this.#stored !== null
     this.#stored = null
     await this.#saveSyncPoint(meta)
     this.#resume()
@@ -134,7 +151,7 @@ class SyncedState implements StateSnapshots {
       return await this.#store(meta, taking, { isOwnCopy: true })
     } catch (error) {
       // The previous copy is kept if possible, because its reader may not have opened it yet.
-      if (!(error instanceof CopyError && isDiskFull(error) && this.hasData)) throw error
+      if (!(error instanceof CopyError && isDiskFull(error) && this.#stored !== null)) throw error
       await this.#discard()
       throw Object.assign(error, { canRetryNow: true })
     }
@@ -145,7 +162,7 @@ class SyncedState implements StateSnapshots {
     chunks: AsyncIterable<Uint8Array>,
     after: number,
   ): Promise<SnapshotInterval> {
-    if (this.hasData && this.#isOwnCopy) await this.#discard()
+    if (this.isDisposable) await this.#discard()
     const writing = this.#parts.copies.write(meta, chunks, after)
     return await this.#store(meta, writing, { isOwnCopy: false })
   }
@@ -158,8 +175,19 @@ class SyncedState implements StateSnapshots {
     return null
   }
 
-  read(): Promise<StoredSnapshot | null> {
-    return this.#parts.copies.read()
+  async read(): Promise<StoredSnapshot | null> {
+    const reading = this.#parts.copies.read()
+    if (!this.isDisposable) return await reading
+    const copy = this.#stored
+    const fail = (cause: unknown): never => this.#failRead(copy, cause)
+    const snapshot = await reading.catch(fail)
+    return (
+      snapshot && {
+        meta: snapshot.meta,
+        bytes: snapshot.bytes,
+        chunks: catching(snapshot.chunks, fail),
+      }
+    )
   }
 
   async restore(): Promise<LogIndex> {
@@ -171,6 +199,19 @@ class SyncedState implements StateSnapshots {
     return durableIndex
   }
 
+  #failRead(copy: SnapshotMeta | null, cause: unknown): never {
+    const { lifetime, onSnapshotFailure } = this.#parts
+    if (lifetime.signal.aborted) throw cause
+    // The storage's own message may advise replacing the member.
+    const reason = (cause as { code?: unknown } | null)?.code ?? cause
+    const message =
+      `the temporary copy of the database cannot be read (${String(reason)}). No data is lost, and ` +
+      'the node copies its database again when needed. If this recurs, check the disk'
+    if (copy === this.#stored) this.#isLost = true
+    onSnapshotFailure(message)
+    throw new RaftError('UNAVAILABLE', message, { cause })
+  }
+
   async #store(
     meta: SnapshotMeta,
     writing: Promise<SnapshotInterval>,
@@ -179,6 +220,7 @@ class SyncedState implements StateSnapshots {
     const interval = await writing
     this.#stored = meta
     this.#isOwnCopy = isOwnCopy
+    this.#isLost = false
     return interval
   }
 
