@@ -5,6 +5,7 @@ import {
   wrapHandlers,
   wrapTransport,
 } from '@coracle/raft-core'
+import { encodeMessage } from '@coracle/raft-core/codec'
 import { transportConformance } from '@coracle/raft-core/conformance'
 import { expect, onTestFinished, test, vi } from 'vitest'
 import { memoryNetwork } from '../src/index.ts'
@@ -236,4 +237,18 @@ test('the transport suite disposes of its transports if the cluster cannot start
   })
   await expect(bodies[0]!()).rejects.toThrow('cannot listen')
   expect(dispose).toHaveBeenCalledTimes(3)
+})
+
+test('the transport suite sends no message above maxMessageBytes', async () => {
+  const maxMessageBytes = 16_384
+  let largest = 0
+  await runSuite(/large (batch|mess)|largest|every type|overwrite|queue|under load|Reordering/, {
+    members: () => ({ maxMessageBytes }),
+    message(message) {
+      largest = Math.max(largest, encodeMessage(message).length)
+      return message
+    },
+  })
+  expect(largest).toBeGreaterThan(maxMessageBytes * 0.9)
+  expect(largest).toBeLessThanOrEqual(maxMessageBytes)
 })

@@ -222,6 +222,17 @@ export async function snapshotOf(machine: StateMachine): Promise<AsyncIterable<U
   return isLive ? stream([await collect(chunks)]) : chunks
 }
 
+/** Reads the first chunk of a snapshot, applies the commands, and closes the snapshot. */
+export async function abandonSnapshot(
+  machine: StateMachine,
+  commands: readonly Command[],
+): Promise<void> {
+  const chunks = (await snapshotOf(machine))[Symbol.asyncIterator]()
+  await chunks.next()
+  await applyEach(machine, commands)
+  await chunks.return?.()
+}
+
 export async function* stream(
   chunks: readonly Uint8Array[],
 ): AsyncGenerator<Uint8Array, void, undefined> {

@@ -451,6 +451,24 @@ function writeTests(test: TestFunction, bench: Bench): void {
     }
   })
 
+  for (const write of ['persist', 'writeSnapshot'] as const)
+    test(`a crash during both ${write}() and apply() leaves one snapshot intact`, async () => {
+      const bytes = await snapshotOf(half)
+      const index = write === 'persist' ? 3 : half
+      for (let crashPoint = 0; crashPoint < 8; crashPoint++) {
+        const node = await behind()
+        const { machine } = node
+        await machine.apply(commands.slice(2, 3))
+        if (write === 'persist') abandon(machine.persist(metaAt(index), { signal }))
+        else abandon(machine.writeSnapshot(metaAt(index), chunksOf(bytes, 100)))
+        abandon(Promise.resolve(machine.apply(commands.slice(3, half - 1))))
+        await waitMicrotasks(2 ** crashPoint)
+        const left = (await node.crash())?.position.index ?? 0
+        check(left === 2 || left === index, `the snapshot ends at ${left}, not at 2 or ${index}`)
+        await checkEquivalent(node.machine, await after(left), left)
+      }
+    })
+
   test('writeSnapshot propagates a stream error and keeps the old snapshot', async () => {
     const bytes = await snapshotOf(half)
     const failure = new Error('the stream broke')

@@ -13,6 +13,7 @@ import type {
 } from './network-nodes.ts'
 import { SAMPLE_TERM, sampleMessages } from './samples.ts'
 import { eventually, rejection, settled } from './transport-cluster.ts'
+import { fitCommand } from './transport-messages.ts'
 import {
   collect,
   each,
@@ -55,6 +56,7 @@ export function bulkTests(
     })
   deliveryTests(test)
   failureTests(test)
+  loadedFailureTests(test)
 }
 
 function deliveryTests(test: PairTest): void {
@@ -86,7 +88,7 @@ function deliveryTests(test: PairTest): void {
       // Drain the send queue first. The next message exceeds the queue limit, and would be dropped
       // if the queue were not empty.
       await deliver(pair, 1)
-      a.transport.send(proposal(1 << 20))
+      a.transport.send(proposal(a, 1 << 20))
       a.count('b', 1, 1)
       await a.reaches(b)
       checkEqual(b.rounds('a'), [1], 'the heartbeats')
@@ -150,8 +152,7 @@ function failureTests(test: PairTest): void {
     { keepaliveMs: 200 },
     async ({ a, b, newest }) => {
       b.onSnapshot = async (_message, open) => {
-        newest().toServer.bytesPerMs = 0
-        newest().toClient.bytesPerMs = 0
+        stall(newest())
         await open(NOTHING)
       }
       await rejection(
@@ -167,13 +168,58 @@ function failureTests(test: PairTest): void {
   })
 }
 
+function loadedFailureTests(test: PairTest): void {
+  test(
+    'reconnects if the log replication connection stalls with its send queue at the limit',
+    { keepaliveMs: 200, maxQueuedBytes: 4 << 20 },
+    async (pair) => {
+      const { a, b, newest } = pair
+      await deliver(pair, 1)
+      stall(newest())
+      const large = proposal(a, 4 << 20)
+      // Keep sending, because the first messages only fill the kernel's buffers.
+      await eventually('a has traced the failure', () => {
+        a.transport.send(large)
+        return a.has('peer-unreachable')
+      })
+      await eventually('proposals arrive again', () => {
+        a.transport.send(proposal(a, 1))
+        return b.received.length > 1
+      })
+    },
+  )
+
+  test(
+    'a snapshot transfer fails if its connection stalls under backpressure',
+    { keepaliveMs: 200 },
+    async ({ a, b, newest }) => {
+      collect(b)
+      const chunk = new Uint8Array(1 << 20)
+      async function* endless(): AsyncGenerator<Uint8Array> {
+        stall(newest())
+        for (;;) yield chunk
+      }
+      await rejection(
+        'sending',
+        a.transport.sendSnapshot(snapshotMessage(), fromStart(endless()), neverAborted()),
+      )
+    },
+  )
+}
+
+/** Blocks both directions, so that neither node learns that the other has closed the connection. */
+function stall({ toServer, toClient }: ProxiedConnection): void {
+  toServer.bytesPerMs = 0
+  toClient.bytesPerMs = 0
+}
+
 async function deliver({ a, b }: Pair, bytes: number): Promise<void> {
   const before = b.received.length
-  a.transport.send(proposal(bytes))
+  a.transport.send(proposal(a, bytes))
   await eventually(`${bytes} bytes have arrived`, () => b.received.length > before)
 }
 
-function proposal(bytes: number): Propose {
-  const commands = [new Uint8Array(bytes)]
+function proposal({ transport }: NetworkNode, bytes: number): Propose {
+  const commands = [new Uint8Array(fitCommand(transport, bytes))]
   return { type: 'propose', from: 'a', to: 'b', term: SAMPLE_TERM, id: 1, commands }
 }

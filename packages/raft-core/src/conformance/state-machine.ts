@@ -2,6 +2,7 @@ import { beginSnapshot } from '../contracts/begin-snapshot.ts'
 import type { StateMachine } from '../contracts/state-machine.ts'
 import { prefetchFirst } from '../node/snapshots/snapshot-stream.ts'
 import {
+  abandonSnapshot,
   type ApplyBench,
   applyBench,
   applyEach,
@@ -210,6 +211,12 @@ function snapshotTests(test: TestFunction, bench: Bench): void {
       break
     }
     await bench.checkEquivalent(machine, await bench.after(half), half)
+  })
+
+  test('abandoning a snapshot keeps the commands that were applied in the meantime', async () => {
+    const machine = await bench.after(half)
+    await abandonSnapshot(machine, commands.slice(half))
+    await bench.checkEquivalent(machine, await bench.after(commands.length), commands.length)
   })
 
   test('several snapshots can be read in any order', async () => {

@@ -1,6 +1,6 @@
 /** Tests for `syncPoint` and `saveSyncPoint`. They pass if the state machine omits that method. */
 import type { StateMachine } from '../contracts/state-machine.ts'
-import { type ApplyBench, applyEach, snapshotOf, stream } from './applying.ts'
+import { abandonSnapshot, type ApplyBench, applyEach, snapshotOf, stream } from './applying.ts'
 import { check, checkEqual, collect, type TestFunction } from './check.ts'
 
 type Reopen<Machine> = (machine: Machine) => Machine | Promise<Machine>
@@ -42,6 +42,16 @@ export function syncPointTests<Machine extends StateMachine>(
       await applyEach(machine, commands.slice(half))
       await checkRecovery(await reopen(machine))
     })
+
+    ifSynced(
+      `commands applied during a snapshot are recovered after a ${outage}`,
+      async (machine) => {
+        await applyEach(machine, commands.slice(0, half))
+        await machine.saveSyncPoint?.(SYNC_POINT)
+        await abandonSnapshot(machine, commands.slice(half))
+        await checkRecovery(await reopen(machine))
+      },
+    )
 
     ifSynced(`a restore that a ${outage} interrupted can be repeated`, async (machine) => {
       const snapshot = await collect(await snapshotOf(await bench.after(half)))

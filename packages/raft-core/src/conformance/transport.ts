@@ -1,9 +1,6 @@
 /** Tests for the transport contract. */
-import type { AppendEntries, Message } from '../messages.ts'
-import { fitTransport } from '../node/size-limits.ts'
-import { resolveOptions } from '../options.ts'
-import type { Entry } from '../types.ts'
-import { check, checkEqual, seededBytes, type TestFunction } from './check.ts'
+import type { Message } from '../messages.ts'
+import { check, checkEqual, type TestFunction } from './check.ts'
 import { checkReplication, REPLICATION_TEST } from './replication.ts'
 import { sampleMessages } from './samples.ts'
 import { addressTests } from './transport-addresses.ts'
@@ -17,6 +14,8 @@ import {
   type ClusterTest,
   type TransportNetwork,
 } from './transport-cluster.ts'
+import { loadTests } from './transport-load.ts'
+import { appendEntries, fitCommand, isAscending } from './transport-messages.ts'
 import { snapshotTests } from './transport-snapshots.ts'
 
 export type { TransportNetwork } from './transport-cluster.ts'
@@ -26,7 +25,10 @@ export interface TransportConformance {
   /** Registers a test. Compatible with `test` from Vitest, `node:test` and similar runners. */
   readonly test: TestFunction
   readonly open: () => Promise<TransportNetwork>
-  /** The number of 64 KiB messages needed to overflow one peer's send queue. */
+  /**
+   * The number of messages needed to overflow one peer's send queue. Each has 64 KiB, or nearly
+   * `maxMessageBytes` if that is less.
+   */
   readonly floodMessages: number
   /**
    * Returns an unused address. This option enables the tests for peers with several comma-separated
@@ -52,6 +54,7 @@ export function transportConformance(conformance: TransportConformance): void {
   deliveryTests(test)
   lossTests(test, conformance.floodMessages)
   peerTests(test)
+  loadTests(test, conformance)
   optionalMemberTests(test)
   snapshotTests(test)
   if (conformance.reportsDown === true) downTests(test)
@@ -131,7 +134,7 @@ function deliveryTests(test: ClusterTest): void {
 
   test('large batches arrive intact and in order', async (cluster) => {
     for (const sizes of [[2 << 20], Array.from({ length: 10_000 }, () => 3)]) {
-      const message = appendEntries(sizes, 1)
+      const message = appendEntries(cluster.a.transport, sizes)
       const commands = message.entries.map(({ data }) => data)
       await checkDelivery(cluster, message)
       await checkDelivery(cluster, {
@@ -168,15 +171,17 @@ function deliveryTests(test: ClusterTest): void {
   })
 
   test('a large message arrives intact', async ({ a, b }) => {
-    const message = appendEntries([8 << 20], 1)
+    const message = appendEntries(a.transport, [8 << 20])
     a.transport.send(message)
-    await eventually('8 MiB arrived', () => b.received.length === 1)
-    checkEqual(b.received[0], message, '8 MiB')
+    await eventually('the message has arrived', () => b.received.length === 1)
+    checkEqual(b.received[0], message, 'the message')
   })
 
   test('later messages do not overwrite the data of delivered entries', async ({ a, b }) => {
     const sizes = [0, 1, 17, 256, 4_095, 70_000, 3]
-    const messages = Array.from({ length: 60 }, (_, at) => appendEntries(sizes, at * 8 + 1))
+    const messages = Array.from({ length: 60 }, (_, at) =>
+      appendEntries(a.transport, sizes, at * 8 + 1),
+    )
     for (const message of messages) {
       const before = b.received.length
       a.transport.send(message)
@@ -196,7 +201,7 @@ function lossTests(test: ClusterTest, floodMessages: number): void {
 
   test('messages are dropped when the send queue is full', async (cluster) => {
     const { a, b } = cluster
-    const template = appendEntries([64 << 10], 1)
+    const template = appendEntries(a.transport, [64 << 10])
     for (let round = 1; round <= floodMessages; round++) a.transport.send({ ...template, round })
     await cluster.reached('a', 'b')
     const rounds = b.received.map((message) =>
@@ -211,7 +216,7 @@ function lossTests(test: ClusterTest, floodMessages: number): void {
 
   test('a full queue for one peer does not block others', async (cluster) => {
     const { a, c } = cluster
-    const template = appendEntries([64 << 10], 1)
+    const template = appendEntries(a.transport, [64 << 10])
     for (let round = 1; round <= floodMessages; round++) a.transport.send(template)
     a.count('c', 1, 10)
     await eventually('c receives all messages', () => c.rounds('a').length === 10)
@@ -322,10 +327,9 @@ function optionalMemberTests(test: ClusterTest): void {
     const limit = a.transport.maxMessageBytes
     if (limit === undefined) return
     check(typeof limit === 'number' && limit > 0, `maxMessageBytes is ${limit}`)
-    const largest = resolveOptions({ maxCommandBytes: MAX_TESTED_BYTES })
-    const data = new Uint8Array(fitTransport(largest, a.transport).maxCommandBytes)
+    const data = new Uint8Array(fitCommand(a.transport, MAX_TESTED_BYTES))
     const entries = [{ index: 1, term: 7, type: 'command', data }] as const
-    a.transport.send({ ...appendEntries([], 1), entries })
+    a.transport.send({ ...appendEntries(a.transport, []), entries })
     await a.reaches(b)
     checkEqual(b.received.length, 1, 'the number of delivered messages')
   })
@@ -362,7 +366,7 @@ function optionalMemberTests(test: ClusterTest): void {
     // The second channel may connect later than the first, and lose messages until then.
     await eventually('d receives log entries', () => {
       for (const size of [70_000, 1, 4_000]) {
-        a.transport.send({ ...appendEntries([size], 1), to: 'd', round: ++round })
+        a.transport.send({ ...appendEntries(a.transport, [size]), to: 'd', round: ++round })
         a.count('d', round, round)
       }
       return rounds('append-entries').length >= 30
@@ -378,26 +382,4 @@ const NOOP_HANDLERS = {
   onMessage: (): void => {},
   onSnapshot: (): Promise<void> => Promise.resolve(),
   onUnreachable: (): void => {},
-}
-
-function isAscending(rounds: readonly number[]): boolean {
-  return rounds.every((round, at) => at === 0 || round > (rounds[at - 1] as number))
-}
-
-function appendEntries(sizes: readonly number[], first: number): AppendEntries {
-  const entries = sizes.map((size, at): Entry => {
-    const index = first + at
-    return { index, term: 7, type: 'command', data: seededBytes(size, index) }
-  })
-  const prevLog = { term: first === 1 ? 0 : 7, index: first - 1 }
-  return {
-    type: 'append-entries',
-    from: 'a',
-    to: 'b',
-    term: 7,
-    prevLog,
-    entries,
-    commitIndex: 0,
-    round: 0,
-  }
 }
