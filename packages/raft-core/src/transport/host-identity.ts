@@ -40,10 +40,10 @@ export function checkHostIdentity(host: string, certificate: Certificate): Error
  *
  * @internal
  */
-export function withServerName<Tls extends object, Shown>(
+export function withServerName<Tls extends object>(
   tls: Tls & {
     readonly servername?: string | undefined
-    readonly checkServerIdentity: (host: string, certificate: Shown) => Error | undefined
+    readonly checkServerIdentity: (host: string, certificate: never) => Error | undefined
   },
   place: Place,
 ): Tls & { readonly servername: string } {
@@ -52,7 +52,7 @@ export function withServerName<Tls extends object, Shown>(
   return {
     ...tls,
     servername: isSent ? name.replace(/\.$/, '') : '',
-    checkServerIdentity: (_: string, certificate: Shown) =>
+    checkServerIdentity: (_: string, certificate: never) =>
       tls.checkServerIdentity(name, certificate),
   }
 }

@@ -132,7 +132,7 @@ describe('a snapshot that includes later commands', () => {
       syncs.open()
       const signal = new AbortController().signal
       const starting = openState(new Engine(database), { id: 'c', stored, signal })
-      await expect(starting.then((state) => state.start(storage))).rejects.toMatchObject({
+      await expect(starting.then((state) => state.start(storage, () => {}))).rejects.toMatchObject({
         code: 'WRONG_STORAGE',
         message: expect.stringContaining('up to entry 15'),
       })
