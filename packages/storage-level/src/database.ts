@@ -6,6 +6,7 @@ import type { Engine } from './engine.ts'
 import { ioFailed } from './errors.ts'
 import { fileSystemAt } from './file-system.ts'
 import { keyName, type KeyRange } from './keys.ts'
+import type { DirectoryLock } from './lock.ts'
 import { SnapshotFiles } from './snapshot-files.ts'
 
 /** A larger value gets its own buffer, so that the shared buffer stays small. */
@@ -26,6 +27,8 @@ interface DatabaseOptions {
   readonly sync: boolean
   /** By default, all snapshots are in the database. */
   readonly files?: SnapshotFiles | undefined
+  /** Released when the database is closed. */
+  readonly lock?: DirectoryLock | undefined
 }
 
 /** The records of one storage: an entire database, or one group's part of it. */
@@ -41,6 +44,7 @@ export class Database {
   readonly files: SnapshotFiles
   readonly #engine: Engine
   readonly #sync: boolean
+  readonly #lock: DirectoryLock | undefined
   /** Shared by all values, because large allocations trigger major garbage collections. */
   readonly #writer = new Writer()
   #failure: StorageError | null = null
@@ -49,6 +53,7 @@ export class Database {
     this.location = location
     this.#engine = engine
     this.#sync = options.sync
+    this.#lock = options.lock
     this.files =
       options.files ??
       SnapshotFiles.of(
@@ -122,6 +127,7 @@ export class Database {
     })
     try {
       await this.#attempt(() => batch.write({ sync: this.#sync }))
+      this.#lock?.check()
     } catch (error) {
       this.fail(error)
       throw error
@@ -143,7 +149,7 @@ export class Database {
 
   async close(): Promise<void> {
     this.files.close()
-    await this.#engine.close()
+    await this.#engine.close().finally(() => this.#lock?.release())
   }
 
   /** Creates a corruption error for this directory. */

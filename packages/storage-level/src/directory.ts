@@ -10,10 +10,11 @@ import {
 } from '@coracle/raft-core/internal'
 import { Database } from './database.ts'
 import type { Engine, EngineName } from './engine.ts'
-import { closeAfterError } from './errors.ts'
+import { closeAfterError, lockedError } from './errors.ts'
 import { type FileSystem, fileSystemAt } from './file-system.ts'
 import { findCorruption, ignoreMissing } from './journal.ts'
 import { FORMAT_KEY, FORMAT_VERSION, SHARED_FORMAT_VERSION } from './keys.ts'
+import type { DirectoryLock } from './lock.ts'
 import { removeTemporaryFiles, SNAPSHOT_FILE, SnapshotFiles } from './snapshot-files.ts'
 import { WriteSequence } from './write-sequence.ts'
 import { syncPath } from './sync-directory.ts'
@@ -51,19 +52,40 @@ export async function openDirectory(
   location: string,
   options: DirectoryOptions,
 ): Promise<Database> {
-  const check = (): Promise<Inspection> => inspect(location, options.engineName ?? 'LevelDB')
-  // Retry once, because the check can race with another process opening the directory.
+  const { createIfMissing, fileSystem = fileSystemAt(location) } = options
+  if (createIfMissing)
+    await attempt(location, () => mkdir(location, { recursive: true, mode: 0o700 }))
+  if ((await attempt(location, () => readdir(location).catch(ignoreMissing))) === null)
+    throw lostDataError(location)
+  // Lock first, because a directory that is being written can look corrupt.
+  const lock = await fileSystem.lock?.()
+  try {
+    return await openLocked(location, options, fileSystem, lock)
+  } catch (error) {
+    await lock?.release()
+    throw error
+  }
+}
+
+async function openLocked(
+  location: string,
+  options: DirectoryOptions,
+  fileSystem: FileSystem,
+  lock: DirectoryLock | undefined,
+): Promise<Database> {
+  const { fsync, snapshotFiles: isEnabled = true, engineName = 'LevelDB' } = options
+  const check = (): Promise<Inspection> => inspect(location, engineName)
+  // Retry once, because the check can race with a process that only the engine's lock reveals.
   const before = await attempt(location, () => check().catch(check))
   if (!options.createIfMissing && !before.hasEngine) throw lostDataError(location)
-  await attempt(location, () => mkdir(location, { recursive: true, mode: 0o700 }))
-  const { fsync, snapshotFiles: isEnabled = true, fileSystem = fileSystemAt(location) } = options
   const engine = await openEngine(location, options, fileSystem)
   try {
+    if (lock && engineName === 'LevelDB') await attempt(location, () => lock.watchManifest())
     // The engine may start a compaction, which needs space too.
     await attempt(location, () => removeTemporaryFiles(location, fileSystem))
     const names = await attempt(location, () => fileSystem.list())
     const files = SnapshotFiles.of({ location, fileSystem, fsync, isEnabled }, names)
-    const database = new Database(location, engine, { sync: fsync, files })
+    const database = new Database(location, engine, { sync: fsync, files, lock })
     // Sync after opening, or a power loss could resurrect log files that LevelDB just deleted.
     if (fsync) await attempt(location, () => syncPath(location))
     await checkFormat(database, before, options)
@@ -110,8 +132,7 @@ interface Inspection {
  * expect.
  */
 async function inspect(location: string, engine: EngineName): Promise<Inspection> {
-  const found = (await readdir(location).catch(ignoreMissing)) ?? []
-  const names = found.filter((name) => !isFileOfVolume(name))
+  const names = (await readdir(location)).filter((name) => !isFileOfVolume(name))
   const foreign = names.find(
     (name) => ![ENGINE_FILE, ROCKSDB_FILE, SNAPSHOT_FILE].some((own) => own.test(name)),
   )
@@ -188,12 +209,7 @@ async function attempt<Result>(location: string, work: () => Promise<Result>): P
 function openingFailed(location: string, error: unknown): StorageError {
   const cause = (error as Error).cause ?? error
   const { code } = cause as { code?: unknown }
-  if (code === 'LEVEL_LOCKED')
-    return new StorageError(
-      'LOCKED',
-      'is in use by another process; stop that process or use another directory',
-      { location, cause },
-    )
+  if (code === 'LEVEL_LOCKED') return lockedError(location, cause)
   if (code === 'LEVEL_CORRUPTION') return corruptionError(location, (cause as Error).message, cause)
   return new StorageError('IO_FAILED', `cannot be opened: ${String(cause)}`, { location, cause })
 }

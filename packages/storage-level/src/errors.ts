@@ -7,6 +7,11 @@ export function ioFailed(location: string, cause: unknown): Error {
   return new StorageError('IO_FAILED', message, { location, cause })
 }
 
+export function lockedError(location: string, cause: unknown): StorageError {
+  const message = 'is in use by another process; stop that process or use another directory'
+  return new StorageError('LOCKED', message, { location, cause })
+}
+
 /** RocksDB cannot close after a failed write. That error must not replace the one that explains it. */
 export async function closeAfterError(resource: { close(): Promise<void> }): Promise<void> {
   await Promise.allSettled([resource.close()])

@@ -5,12 +5,15 @@ import { setTimeout } from 'node:timers/promises'
 import { promisify } from 'node:util'
 import { retryWhileBusy } from '@coracle/raft-core/internal'
 import { ignoreMissing } from './journal.ts'
+import { type DirectoryLock, lockDirectory } from './lock.ts'
 import { syncDirectory } from './sync-directory.ts'
 
 /** The files of a data directory, by name. The simulator has its own implementation. */
 export interface FileSystem {
   /** A snapshot of up to this size stays in the database. */
   readonly maxInlineBytes: number
+  /** Absent if no other process can reach the files. */
+  lock?(): Promise<DirectoryLock>
   list(): Promise<readonly string[]>
   /** Creates or empties a file. */
   create(name: string): Promise<OutputFile>
@@ -43,6 +46,7 @@ export function fileSystemAt(location: string): FileSystem {
   const path = (name: string): string => join(location, name)
   return {
     maxInlineBytes: 256 << 10,
+    lock: () => lockDirectory(location),
     list: () => readdir(location),
     async create(name) {
       const file = await withDescriptor(() => open(path(name), 'w', 0o600))

@@ -1,0 +1,92 @@
+/**
+ * LevelDB's own lock is an `fcntl` lock, which ends when the process closes any descriptor of `LOCK`. A copy
+ * of the directory does that, and so does LevelDB when it rejects a second open. The next process to open
+ * the directory would then delete the write-ahead log that is still being written.
+ *
+ * This additional lock creates no file, because `fs.cp` rejects a directory that contains a socket.
+ */
+import { once } from 'node:events'
+import { close, constants, existsSync, fstatSync, open } from 'node:fs'
+import { readFile } from 'node:fs/promises'
+import { createServer } from 'node:net'
+import { type as systemName } from 'node:os'
+import { join } from 'node:path'
+import { promisify } from 'node:util'
+import { StorageError } from '@coracle/raft-core'
+import { lockedError } from './errors.ts'
+
+/** Makes `open` take an `flock` on macOS and the BSDs. Node.js does not export this flag. */
+const O_EXLOCK = 0x20
+/** Abstract socket names use the full length, because Node versions pad shorter names differently. */
+const ABSTRACT_NAME_BYTES = 108
+
+type Release = () => Promise<void>
+
+export interface DirectoryLock {
+  /** Enables `check`. LevelDB, unlike RocksDB, replaces its manifest only when it opens the directory. */
+  watchManifest(): Promise<void>
+  /** Throws if a process that does not see this lock, such as one in another container, has opened LevelDB. */
+  check(): void
+  release(): Promise<void>
+}
+
+/** Locks a directory until the lock is released or the thread exits. Rejects with `LOCKED` if it is in use. */
+export async function lockDirectory(location: string): Promise<DirectoryLock> {
+  const release = await acquire(location).catch((cause: NodeJS.ErrnoException) => {
+    if (cause.code === 'EADDRINUSE' || cause.code === 'EAGAIN') throw lockedError(location, cause)
+    const message = `has only the engine's lock, so this process must not copy it or open it twice: ${String(cause)}`
+    process.emitWarning(new StorageError('IO_FAILED', message, { location, cause }))
+    return releaseNothing
+  })
+  let manifest: string | null = null
+  let releasing: Promise<void> | null = null
+  return {
+    async watchManifest() {
+      manifest = join(location, (await readFile(join(location, 'CURRENT'), 'utf8')).trim())
+    },
+    check() {
+      if (manifest === null || existsSync(manifest)) return
+      const message =
+        'was moved, deleted or opened by another process while it was in use, so the latest writes may be lost; unless it was only moved, replace this member'
+      throw new StorageError('IO_FAILED', message, { location })
+    },
+    release: () => (releasing ??= release()),
+  }
+}
+
+async function acquire(location: string): Promise<Release> {
+  if (systemName() === 'Linux') return await lockWithSocket(location)
+  if (/Darwin|BSD/.test(systemName())) return await lockWithFlag(location)
+  // On Windows, the engines' locks belong to a handle, and need no help.
+  return releaseNothing
+}
+
+async function releaseNothing(): Promise<void> {}
+
+/** Listens on an abstract socket that is named after the inode, so that all paths lead to the same lock. */
+async function lockWithSocket(location: string): Promise<Release> {
+  // While the directory is open, its inode number cannot change or pass to another directory.
+  const descriptor = await promisify(open)(location, 'r')
+  const server = createServer((socket) => socket.destroy()).unref()
+  const release = async (): Promise<void> => {
+    await once(server.close(), 'close')
+    await promisify(close)(descriptor)
+  }
+  try {
+    const { dev, ino } = fstatSync(descriptor, { bigint: true })
+    const path = `\0coracle-level-${dev}-${ino}`.padEnd(ABSTRACT_NAME_BYTES, '-')
+    // Without `exclusive`, a `node:cluster` worker would delegate listening to the primary.
+    await once(server.listen({ path, exclusive: true }), 'listening')
+    // A connection that cannot be accepted does not affect the lock.
+    server.on('error', () => {})
+    return release
+  } catch (error) {
+    await release()
+    throw error
+  }
+}
+
+async function lockWithFlag(location: string): Promise<Release> {
+  const descriptor = await promisify(open)(location, O_EXLOCK | constants.O_NONBLOCK)
+  return () => promisify(close)(descriptor)
+}
