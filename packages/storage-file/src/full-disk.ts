@@ -1,6 +1,6 @@
 import { statfs } from 'node:fs/promises'
 import { setTimeout } from 'node:timers/promises'
-import { isDiskFull } from '@coracle/raft-core/internal'
+import { hasErrorCode, isDiskFull } from '@coracle/raft-core/internal'
 
 /**
  * Makes writes wait and retry, instead of failing, when disk space or file descriptors run out. The
@@ -52,16 +52,10 @@ export function hasAmpleSpace(location: string): Promise<boolean> {
 }
 
 export function lacksDescriptors(error: unknown): boolean {
-  return hasCode(error, ['EMFILE', 'ENFILE'])
+  return hasErrorCode(error, ['EMFILE', 'ENFILE'])
 }
 
 /** Whether an error is a transient lack of disk space or file descriptors. */
 export function isResourceExhausted(error: unknown): boolean {
   return isDiskFull(error) || lacksDescriptors(error)
-}
-
-function hasCode(error: unknown, codes: readonly unknown[]): boolean {
-  if (!(error instanceof Error)) return false
-  const { code, cause } = error as NodeJS.ErrnoException
-  return codes.includes(code) || hasCode(cause, codes)
 }

@@ -5,6 +5,7 @@ import { connect, createServer, type Server } from 'node:net'
 import { join, resolve } from 'node:path'
 import { promisify } from 'node:util'
 import { StorageError } from '@coracle/raft-core'
+import { hasErrorCode } from '@coracle/raft-core/internal'
 import { checkLocation } from './arguments.ts'
 import { attempt } from './errors.ts'
 
@@ -21,7 +22,7 @@ const TEMPORARY = '/tmp'
 /**
  * Errors from file systems that do not support sockets, such as FAT, SMB, 9p and VM shared folders.
  */
-const NO_SOCKETS: readonly unknown[] = ['EPERM', 'ENOTSUP', 'EOPNOTSUPP', 'ENOSYS', 'EINVAL', 'EIO']
+const NO_SOCKETS = ['EPERM', 'ENOTSUP', 'EOPNOTSUPP', 'ENOSYS', 'EINVAL', 'EIO']
 
 /**
  * Locks a directory until the lock is disposed or the process exits or crashes. Rejects with a
@@ -61,7 +62,7 @@ type Lock = AsyncDisposable | null
 
 function lockAnywhere(location: string): Promise<Lock> {
   return lockInside(location).catch((error: NodeJS.ErrnoException) => {
-    if (error.syscall === 'listen' && NO_SOCKETS.includes(error.code)) return lockOutside(location)
+    if (error.syscall === 'listen' && hasErrorCode(error, NO_SOCKETS)) return lockOutside(location)
     throw error
   })
 }

@@ -114,7 +114,10 @@ async function openEngine(
     return await open()
   } catch (error) {
     const isIoError = error instanceof StorageError && error.code === 'IO_FAILED'
-    if (!isIoError || !(await attempt(location, () => removeTemporaryFiles(location, fileSystem))))
+    if (
+      !isIoError ||
+      !(await attempt(location, () => removeTemporaryFiles(location, fileSystem, error)))
+    )
       throw error
     return await open()
   }

@@ -41,13 +41,19 @@ interface SnapshotFilesOptions {
   readonly isEnabled: boolean
 }
 
-/** If the disk is nearly full, deletes the files that no restart needs. Returns whether there were any. */
+/**
+ * Deletes the files that no restart needs, if the disk is nearly full or `engineError` reports an exceeded
+ * quota. Returns whether there were any.
+ */
 export async function removeTemporaryFiles(
   location: string,
   fileSystem: FileSystem,
+  engineError?: Error,
 ): Promise<boolean> {
   const space = await fileSystem.space()
-  if (space === null || !isDiskLow(space)) return false
+  // `statfs` does not show a user's quota, and the engines report only the text of a system error.
+  const isOverQuota = /quota exceeded/i.test(engineError?.message ?? '')
+  if (!isOverQuota && (space === null || !isDiskLow(space))) return false
   const names = (await fileSystem.list()).filter((name) => SNAPSHOT_FILE.exec(name)?.[3] === 'tmp')
   for (const name of names)
     await fileSystem

@@ -1,4 +1,5 @@
 /** Recognizes a full disk, and keeps a snapshot from filling it. */
+import { hasErrorCode } from './error-codes.ts'
 import { StorageError } from './storage-error.ts'
 
 /** The free space that a large snapshot leaves for the log and the storage engine. */
@@ -53,7 +54,5 @@ function freeBytes({ blocks, bavail, bsize }: FileSystem): number {
  * @internal
  */
 export function isDiskFull(error: unknown): boolean {
-  if (!(error instanceof Error)) return false
-  const { code } = error as { readonly code?: unknown }
-  return code === 'ENOSPC' || code === 'EDQUOT' || isDiskFull(error.cause)
+  return hasErrorCode(error, ['ENOSPC', 'EDQUOT'])
 }

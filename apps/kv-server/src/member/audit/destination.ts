@@ -1,8 +1,8 @@
 /** Audit log destinations: a file, a named pipe or stdout. */
 import { constants, write } from 'node:fs'
 import { type FileHandle, open, stat } from 'node:fs/promises'
-import { constants as os } from 'node:os'
 import { promisify } from 'node:util'
+import { isDiskFull } from '@coracle/raft-core/internal'
 
 export interface Destination extends AsyncDisposable {
   /**
@@ -46,8 +46,7 @@ export async function openDestination(path: string): Promise<Destination> {
  * file again and reports any error.
  */
 function nullIfFull(error: NodeJS.ErrnoException): null {
-  // Node.js has no error code for EDQUOT.
-  if (error.code === 'ENOSPC' || error.errno === -os.errno.EDQUOT) return null
+  if (isDiskFull(error)) return null
   throw error
 }
 
