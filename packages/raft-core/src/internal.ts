@@ -41,7 +41,12 @@ export {
   lostDataError,
   newerFormatError,
 } from './contracts/data-directory.ts'
-export { checkSpaceForSnapshot, isDiskFull, isDiskLow } from './contracts/disk-space.ts'
+export {
+  checkSpaceForCompaction,
+  checkSpaceForSnapshot,
+  isDiskFull,
+  isDiskLow,
+} from './contracts/disk-space.ts'
 export { hasErrorCode } from './contracts/error-codes.ts'
 export type { CatalogEntry, GroupCatalog } from './contracts/group-catalog.ts'
 export { retryWhileBusy } from './storage/busy-file.ts'

@@ -7,6 +7,9 @@ export interface LevelDbStorage extends AsyncStorage {
   /**
    * Runs a manual LevelDB compaction to reclaim disk space, without blocking reads or writes.
    * LevelDB also compacts automatically over time.
+   *
+   * If the compaction might not fit on the disk, it does not start, and the call rejects with `IO_FAILED`,
+   * the cause `ENOSPC` and the space that it needs.
    */
   defragment(): Promise<void>
 }

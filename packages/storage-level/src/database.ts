@@ -2,6 +2,7 @@ import { crc32 } from 'node:zlib'
 import { StorageError } from '@coracle/raft-core'
 import { corruptionError } from '@coracle/raft-core/internal'
 import { CodecError, Reader, Writer } from '@coracle/raft-core/codec'
+import type { CompactionSpace } from './compaction-space.ts'
 import type { Engine } from './engine.ts'
 import { ioFailed } from './errors.ts'
 import { fileSystemAt } from './file-system.ts'
@@ -29,6 +30,8 @@ interface DatabaseOptions {
   readonly files?: SnapshotFiles | undefined
   /** Released when the database is closed. */
   readonly lock?: DirectoryLock | undefined
+  /** By default, every compaction fits. */
+  readonly space?: CompactionSpace
 }
 
 /** The records of one storage: an entire database, or one group's part of it. */
@@ -45,6 +48,7 @@ export class Database {
   readonly #engine: Engine
   readonly #sync: boolean
   readonly #lock: DirectoryLock | undefined
+  readonly #space: CompactionSpace | undefined
   /** Shared by all values, because large allocations trigger major garbage collections. */
   readonly #writer = new Writer()
   #failure: StorageError | null = null
@@ -54,6 +58,7 @@ export class Database {
     this.#engine = engine
     this.#sync = options.sync
     this.#lock = options.lock
+    this.#space = options.space
     this.files =
       options.files ??
       SnapshotFiles.of(
@@ -142,9 +147,26 @@ export class Database {
     if (error instanceof StorageError) this.#failure ??= error
   }
 
-  /** Runs a LevelDB compaction to reclaim space from deleted and overwritten values. */
-  async rewrite({ gte, lt }: KeyRange = ALL_KEYS): Promise<void> {
-    await this.#attempt(() => this.#engine.compactRange(gte, lt))
+  /** Writes LevelDB's memtable to a table. Rejects with the cause `ENOSPC` if that might not fit. */
+  flush(): Promise<void> {
+    return this.#attempt(async () => {
+      await this.#space?.check(Infinity)
+      // No table overlaps this range.
+      await this.#engine.compactRange(ALL_KEYS.gte, ALL_KEYS.gte)
+    })
+  }
+
+  /**
+   * Compacts a range whose keys were all deleted, or else the entire database, to reclaim space. Rejects with
+   * the cause `ENOSPC` if that might not fit.
+   */
+  rewrite(deleted?: KeyRange): Promise<void> {
+    const { gte, lt } = deleted ?? ALL_KEYS
+    return this.#attempt(async () => {
+      const deletedBytes = deleted && (await this.#engine.approximateSize?.(gte, lt))
+      await this.#space?.check(deletedBytes ?? 0)
+      await this.#engine.compactRange(gte, lt)
+    })
   }
 
   async close(): Promise<void> {

@@ -8,6 +8,7 @@ import {
   lostDataError,
   newerFormatError,
 } from '@coracle/raft-core/internal'
+import { CompactionSpace } from './compaction-space.ts'
 import { Database } from './database.ts'
 import type { Engine, EngineName } from './engine.ts'
 import { closeAfterError, lockedError } from './errors.ts'
@@ -85,7 +86,8 @@ async function openLocked(
     await attempt(location, () => removeTemporaryFiles(location, fileSystem))
     const names = await attempt(location, () => fileSystem.list())
     const files = SnapshotFiles.of({ location, fileSystem, fsync, isEnabled }, names)
-    const database = new Database(location, engine, { sync: fsync, files, lock })
+    const space = new CompactionSpace(location, fileSystem, engineName)
+    const database = new Database(location, engine, { sync: fsync, files, lock, space })
     // Sync after opening, or a power loss could resurrect log files that LevelDB just deleted.
     if (fsync) await attempt(location, () => syncPath(location))
     await checkFormat(database, before, options)

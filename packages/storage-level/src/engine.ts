@@ -14,6 +14,8 @@ export interface Engine {
   iterator(range: KeyRange & { readonly highWaterMarkBytes: number }): EngineIterator
   keys(query: KeyQuery): { all(): Promise<Uint8Array[]> }
   batch(): EngineBatch
+  /** The bytes that a range occupies in tables. RocksDB's binding has no equivalent. */
+  approximateSize?(start: Uint8Array, end: Uint8Array): Promise<number>
   compactRange(start: Uint8Array, end: Uint8Array): Promise<void>
   close(): Promise<void>
 }

@@ -1,3 +1,4 @@
+import { isDiskFull } from '@coracle/raft-core/internal'
 import type { Keyspace } from './database.ts'
 import type { KeyRange } from './keys.ts'
 
@@ -25,16 +26,19 @@ export class GarbageCollector {
     this.#work ??= this.#collect()
   }
 
-  /** Deletes the ranges, and resolves when their space is freed. That rewrites nearby records too. */
+  /**
+   * Deletes the ranges, and resolves when their space is freed. That rewrites nearby records too, so on a
+   * nearly full disk it is left to later compactions.
+   */
   async reclaim(ranges: readonly KeyRange[]): Promise<void> {
-    const start = ranges[0]?.gte
-    if (start === undefined) return
+    if (ranges.length === 0) return
     // Flush the memtable first. LevelDB would otherwise write the data and its tombstones to one table in
     // the lowest level, which a manual compaction skips.
-    await this.#database.rewrite({ gte: start, lt: start })
+    await this.#database.flush().catch(warnIfFull)
     for (const range of ranges) this.add(range)
     await this.done()
-    for (const range of ranges) if (!this.#stopping) await this.#database.rewrite(range)
+    for (const range of ranges)
+      if (!this.#stopping) await this.#database.rewrite(range).catch(warnIfFull)
   }
 
   /** Resolves when all ranges added so far are deleted. */
@@ -72,4 +76,9 @@ export class GarbageCollector {
       from = Uint8Array.of(...last, 0)
     }
   }
+}
+
+function warnIfFull(error: Error): void {
+  if (!isDiskFull(error)) throw error
+  process.emitWarning(error)
 }

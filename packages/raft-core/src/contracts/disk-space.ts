@@ -1,9 +1,11 @@
-/** Recognizes a full disk, and keeps a snapshot from filling it. */
+/** Recognizes a full disk, and keeps a snapshot or a compaction from filling it. */
 import { hasErrorCode } from './error-codes.ts'
 import { StorageError } from './storage-error.ts'
 
 /** The free space that a large snapshot leaves for the log and the storage engine. */
 const RESERVE_BYTES = 64 << 20
+/** Even the smallest compaction creates a few files. */
+const MIN_RESERVE_BYTES = 1 << 20
 
 /** The result of `statfs`. */
 interface FileSystem {
@@ -27,11 +29,34 @@ export function checkSpaceForSnapshot(
 ): void {
   const reserve = Math.min(RESERVE_BYTES, Math.ceil(share * writtenBytes))
   if (freeBytes(fileSystem) >= reserve) return
+  const message = `has no space for the snapshot after ${writtenBytes} bytes, because ${reserve} bytes must stay free for the log`
+  throw noSpaceError(location, message)
+}
+
+/**
+ * Throws an error with the cause `ENOSPC` unless a storage engine can write `outputBytes`, and still leave
+ * space for concurrent appends.
+ *
+ * @internal
+ */
+export function checkSpaceForCompaction(
+  location: string,
+  fileSystem: FileSystem,
+  outputBytes: number,
+): void {
+  const needed =
+    outputBytes + Math.min(RESERVE_BYTES, Math.ceil(outputBytes / 4) + MIN_RESERVE_BYTES)
+  const free = freeBytes(fileSystem)
+  if (free >= needed) return
+  const message = `was not compacted, because that needs ${needed} free bytes, and ${free} are free; add space, and then call defragment()`
+  throw noSpaceError(location, message)
+}
+
+function noSpaceError(location: string, message: string): StorageError {
   const cause = Object.assign(new Error('ENOSPC: the remaining space is reserved for the log'), {
     code: 'ENOSPC',
   })
-  const message = `has no space for the snapshot after ${writtenBytes} bytes, because ${reserve} bytes must stay free for the log`
-  throw new StorageError('IO_FAILED', message, { location, cause })
+  return new StorageError('IO_FAILED', message, { location, cause })
 }
 
 /**

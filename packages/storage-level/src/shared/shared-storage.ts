@@ -29,13 +29,18 @@ export interface SharedLevelStorage extends AsyncDisposable, Closable {
   list(): Promise<readonly string[]>
   /**
    * Deletes a group permanently and atomically. Its snapshot file and records of 4 MiB or more are freed
-   * before the promise resolves, and smaller records by later compactions. Rejects with `LOCKED` if it is in use.
+   * before the promise resolves. Smaller records, and those on a nearly full disk, are freed by later
+   * compactions. Rejects with `LOCKED` if it is in use.
    *
    * Only a group host can use the name again, even if the group did not exist. The exception is an
    * interrupted import or copy, which can be deleted and repeated.
    */
   delete(name: string): Promise<void>
-  /** Runs a manual compaction to reclaim the space of compacted logs, without blocking reads or writes. */
+  /**
+   * Runs a manual compaction to reclaim the space of compacted logs, without blocking reads or writes.
+   * If the compaction might not fit on the disk, it does not start, and the call rejects with `IO_FAILED`,
+   * the cause `ENOSPC` and the space that it needs.
+   */
   defragment(): Promise<void>
   /** Closes the directory. Close the nodes first, because later writes fail. */
   close(): Promise<void>
