@@ -39,6 +39,7 @@ export {
   foreignFileError,
   isFileOfVolume,
   lostDataError,
+  missingSnapshotError,
   newerFormatError,
 } from './contracts/data-directory.ts'
 export {
@@ -50,7 +51,12 @@ export {
 export { hasErrorCode } from './contracts/error-codes.ts'
 export type { CatalogEntry, GroupCatalog } from './contracts/group-catalog.ts'
 export { retryWhileBusy } from './storage/busy-file.ts'
-export { readSnapshotFile, snapshotFileSize, SnapshotFileWriter } from './storage/snapshot-file.ts'
+export {
+  readSnapshotChecksum,
+  readSnapshotFile,
+  snapshotFileSize,
+  SnapshotFileWriter,
+} from './storage/snapshot-file.ts'
 export {
   type SnapshotDraft,
   SnapshotManager,

@@ -6,6 +6,7 @@ import {
   checkSpaceForSnapshot,
   corruptionError,
   isDiskFull,
+  missingSnapshotError,
   readSnapshotFile,
   type SnapshotDraft,
   snapshotFileSize,
@@ -48,7 +49,7 @@ export async function openSnapshots(parts: SnapshotParts): Promise<Snapshots> {
   if (snapshot !== null) {
     const name = snapshotName(snapshot.file)
     const found = await stat(join(location, name)).catch((error: NodeJS.ErrnoException) => {
-      throw error.code === 'ENOENT' ? corruptionError(location, `${name} is missing`, error) : error
+      throw error.code === 'ENOENT' ? missingSnapshotError(location, name, error) : error
     })
     if (found.size !== snapshotFileSize(snapshot.bytes))
       throw corruptionError(location, `${name} has ${found.size} bytes, not the expected size`)

@@ -40,8 +40,9 @@ export class ChunkWriter implements SnapshotOutput {
     }
   }
 
-  async finish(): Promise<void> {
+  async finish(): Promise<null> {
     if (this.#buffer.length > 0) await this.#write()
+    return null
   }
 
   async discard(): Promise<void> {

@@ -10,6 +10,8 @@ import {
   cleanupError,
   corruptionError,
   isDiskLow,
+  missingSnapshotError,
+  readSnapshotChecksum,
   readSnapshotFile,
   snapshotFileSize,
   SnapshotFileWriter,
@@ -19,11 +21,18 @@ import type { FileSystem } from './file-system.ts'
 
 export const SNAPSHOT_FILE: RegExp = /^snapshot-(?:(\d+)-)?(\d+)\.(data|tmp)$/
 
+/** What a snapshot's record says about its file. */
+export interface SnapshotFile {
+  readonly isDisposable: boolean
+  /** The checksum of all data, or 0 if it is unknown, because release 0.9 wrote the record. */
+  readonly checksum: number
+}
+
 /** Receives the data of a snapshot. */
 export interface SnapshotOutput {
   add(data: Uint8Array): Promise<void>
-  /** Resolves when the data is durable. */
-  finish(): Promise<void>
+  /** Resolves when the data is durable, with null if it is in the database. */
+  finish(): Promise<SnapshotFile | null>
   discard(): Promise<void>
 }
 
@@ -131,7 +140,7 @@ export class SnapshotFiles {
     }
     const sync = async (): Promise<void> => (fsync ? await file.sync() : undefined)
     const writer = new SnapshotFileWriter({ write, sync }, crc32(base))
-    const finish = async (): Promise<void> => {
+    const finish = async (): Promise<SnapshotFile> => {
       await writer.finish()
       await file.close()
       if (!isDisposable) {
@@ -139,6 +148,7 @@ export class SnapshotFiles {
         await this.#attempt(() => fileSystem.rename(temporary, data))
       }
       if (fsync) await fileSystem.sync()
+      return { isDisposable, checksum: writer.checksum }
     }
     const discard = async (): Promise<void> => {
       await writer.settled()
@@ -171,15 +181,31 @@ export class SnapshotFiles {
     throw new StorageError('IO_FAILED', message, { location })
   }
 
-  /** Rejects if the file is missing or has the wrong size. Returns false for a lost disposable one. */
-  async verify(generation: number, bytes: number, isDisposable: boolean): Promise<boolean> {
+  /** Rejects if the file is missing or does not match its record. Returns false for a lost disposable one. */
+  async verify(
+    generation: number,
+    bytes: number,
+    { isDisposable, checksum }: SnapshotFile,
+  ): Promise<boolean> {
     const { location, fileSystem } = this.#options
     const name = this.#names(generation)[isDisposable ? 'temporary' : 'data']
     const size = await this.#attempt(() => fileSystem.size(name))
-    if (size === snapshotFileSize(bytes)) return true
+    const hasSize = size === snapshotFileSize(bytes)
+    if (hasSize && (checksum === 0 || checksum === (await this.#readChecksum(name, bytes))))
+      return true
     if (isDisposable) return false
-    const what = size === null ? 'is missing' : `has ${size} bytes, not the expected size`
+    if (size === null) throw missingSnapshotError(location, name)
+    const what = hasSize
+      ? 'has the checksum of another snapshot'
+      : `has ${size} bytes, not the expected size`
     throw corruptionError(location, `${name} ${what}`)
+  }
+
+  #readChecksum(name: string, bytes: number): Promise<number | null> {
+    return this.#attempt(async () => {
+      const file = await this.#options.fileSystem.open(name)
+      return file && (await readSnapshotChecksum(file, bytes).finally(() => file.close()))
+    })
   }
 
   async *read(
@@ -194,7 +220,7 @@ export class SnapshotFiles {
     )
     if (file === null && isDisposable)
       throw new StorageError('IO_FAILED', `has lost ${temporary}; restart the node`, { location })
-    if (file === null) throw corruptionError(location, `${data} is missing`)
+    if (file === null) throw missingSnapshotError(location, data)
     try {
       yield* readSnapshotFile(
         {

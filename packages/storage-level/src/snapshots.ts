@@ -14,7 +14,7 @@ import type { Keyspace } from './database.ts'
 import type { GarbageCollector } from './garbage-collector.ts'
 import { CHUNK_KEYS, chunkKeys, numberIn, SNAPSHOT_KEY } from './keys.ts'
 import { ChunkWriter, readChunks } from './snapshot-chunks.ts'
-import type { SnapshotOutput } from './snapshot-files.ts'
+import type { SnapshotFile, SnapshotOutput } from './snapshot-files.ts'
 import type { WriteSequence } from './write-sequence.ts'
 
 interface SnapshotRecord {
@@ -23,7 +23,7 @@ interface SnapshotRecord {
   readonly chunkCount: number
   readonly bytes: number
   /** Null if the data is in the database. */
-  readonly file: { readonly isDisposable: boolean } | null
+  readonly file: SnapshotFile | null
 }
 
 interface Dependencies {
@@ -48,7 +48,7 @@ export async function openSnapshots(parts: Dependencies): Promise<Snapshots> {
   const used = Math.max(last === undefined ? 0 : numberIn(last), kept)
   const { file = null, bytes = 0 } = newest ?? {}
   const isUnwanted = file?.isDisposable === true && !files.isEnabled
-  if (file !== null && (isUnwanted || !(await files.verify(kept, bytes, file.isDisposable)))) {
+  if (file !== null && (isUnwanted || !(await files.verify(kept, bytes, file)))) {
     await writes.write((batch) => batch.deleteRecord(SNAPSHOT_KEY))
     newest = null
   }
@@ -97,8 +97,7 @@ class LevelSnapshots implements SnapshotMedium<SnapshotRecord> {
         await output.add(chunk)
       },
       async finish({ meta, bytes }) {
-        await output.finish()
-        const file = output === inline ? null : { isDisposable }
+        const file = await output.finish()
         return { meta, generation, chunkCount: inline.chunkCount, bytes, file }
       },
       discard: () => output.discard(),
@@ -137,7 +136,8 @@ class LevelSnapshots implements SnapshotMedium<SnapshotRecord> {
 /** Releases before 0.9 reject the last field, so they cannot take a snapshot in a file for an empty one. */
 function writeSnapshotRecord(writer: Writer, snapshot: SnapshotRecord): void {
   writer.u64(snapshot.generation)
-  writer.u64(snapshot.chunkCount)
+  // Release 0.9 ignores this field if there is a file, but would reject an additional one.
+  writer.u64(snapshot.file?.checksum ?? snapshot.chunkCount)
   writer.u64(snapshot.bytes)
   writeSnapshotMeta(writer, snapshot.meta)
   if (snapshot.file !== null) writer.boolean(snapshot.file.isDisposable)
@@ -145,9 +145,10 @@ function writeSnapshotRecord(writer: Writer, snapshot: SnapshotRecord): void {
 
 function readSnapshotRecord(reader: Reader): SnapshotRecord {
   const generation = reader.u64()
-  const chunkCount = reader.u64()
+  const countOrChecksum = reader.u64()
   const bytes = reader.u64()
   const meta = readSnapshotMeta(reader)
-  const file = reader.remaining === 0 ? null : { isDisposable: reader.boolean() }
-  return { generation, chunkCount, bytes, meta, file }
+  const file =
+    reader.remaining === 0 ? null : { isDisposable: reader.boolean(), checksum: countOrChecksum }
+  return { generation, chunkCount: file === null ? countOrChecksum : 0, bytes, meta, file }
 }

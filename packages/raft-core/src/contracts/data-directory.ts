@@ -58,6 +58,16 @@ export function lostDataError(location: string): StorageError {
 }
 
 /** @internal */
+export function missingSnapshotError(
+  location: string,
+  name: string,
+  cause?: unknown,
+): StorageError {
+  const what = `${name} is missing (do not copy another member's file, which has other data even if its name and size match)`
+  return corruptionError(location, what, cause)
+}
+
+/** @internal */
 export function foreignFileError(location: string, name: string): StorageError {
   const message = `contains a file that is not part of a storage: ${name}`
   return new StorageError('NOT_A_STORAGE', message, { location })

@@ -51,6 +51,11 @@ export class SnapshotFileWriter {
     this.#checksum = seed
   }
 
+  /** After `finish`, the checksum of all data. */
+  get checksum(): number {
+    return this.#checksum
+  }
+
   async add(data: Uint8Array): Promise<void> {
     for (let at = 0; at < data.byteLength;) {
       const part = data.subarray(at, at + CHUNK_BYTES - this.#filled)
@@ -113,6 +118,19 @@ export async function* readSnapshotFile(
     if (viewOf(chunk).getUint32(0, true) !== checksum) throw input.corruption(position)
     yield data
   }
+}
+
+/**
+ * Reads the checksum of all data from the complete file of a snapshot that is not empty.
+ *
+ * @internal
+ */
+export async function readSnapshotChecksum(
+  input: Pick<Input, 'read'>,
+  bytes: number,
+): Promise<number> {
+  const position = (Math.ceil(bytes / CHUNK_BYTES) - 1) * (CHECKSUM_BYTES + CHUNK_BYTES)
+  return viewOf(await input.read(position, CHECKSUM_BYTES)).getUint32(0, true)
 }
 
 function viewOf(bytes: Uint8Array): DataView {
