@@ -2,6 +2,9 @@ import { checkSpaceForCompaction } from '@coracle/raft-core/internal'
 import type { EngineName } from './engine.ts'
 import type { FileSystem } from './file-system.ts'
 
+/** A compaction starts by writing the content of the log to a table. */
+const DATA_FILE = /^\d+\.(?:log|ldb|sst|blob)$/
+
 /**
  * The most that a compaction writes before it deletes its input. LevelDB's largest step merges level 0,
  * which has up to twelve memtables, with level 1. RocksDB can rewrite everything in one step.
@@ -23,22 +26,14 @@ export class CompactionSpace {
     this.#engineName = engineName
   }
 
-  /** Rejects with the cause `ENOSPC` unless a compaction fits that does not copy `skippedBytes` of the data. */
-  async check(skippedBytes: number): Promise<void> {
+  /** Rejects with the cause `ENOSPC` unless a compaction fits. It does not copy `deletedBytes` of the tables. */
+  async check(deletedBytes: number): Promise<void> {
     const space = await this.#fileSystem.space()
     if (space === null) return
-    const logBytes = await this.#sizeOf(/^\d+\.log$/)
-    const tableBytes = await this.#sizeOf(/^\d+\.(?:ldb|sst|blob)$/)
-    const copiedBytes = logBytes + tableBytes - skippedBytes
-    const stepBytes = Math.min(copiedBytes, MAX_STEP_BYTES[this.#engineName])
-    // The first step writes the content of the log to a table.
-    checkSpaceForCompaction(this.#location, space, Math.max(logBytes, stepBytes))
-  }
-
-  async #sizeOf(names: RegExp): Promise<number> {
-    let bytes = 0
+    let bytes = -deletedBytes
     for (const name of await this.#fileSystem.list())
-      if (names.test(name)) bytes += (await this.#fileSystem.size(name)) ?? 0
-    return bytes
+      if (DATA_FILE.test(name)) bytes += (await this.#fileSystem.size(name)) ?? 0
+    const outputBytes = Math.min(bytes, MAX_STEP_BYTES[this.#engineName])
+    checkSpaceForCompaction(this.#location, space, outputBytes)
   }
 }

@@ -147,15 +147,6 @@ export class Database {
     if (error instanceof StorageError) this.#failure ??= error
   }
 
-  /** Writes LevelDB's memtable to a table. Rejects with the cause `ENOSPC` if that might not fit. */
-  flush(): Promise<void> {
-    return this.#attempt(async () => {
-      await this.#space?.check(Infinity)
-      // No table overlaps this range.
-      await this.#engine.compactRange(ALL_KEYS.gte, ALL_KEYS.gte)
-    })
-  }
-
   /**
    * Compacts a range whose keys were all deleted, or else the entire database, to reclaim space. Rejects with
    * the cause `ENOSPC` if that might not fit.

@@ -31,14 +31,17 @@ export class GarbageCollector {
    * nearly full disk it is left to later compactions.
    */
   async reclaim(ranges: readonly KeyRange[]): Promise<void> {
-    if (ranges.length === 0) return
+    const start = ranges[0]?.gte
+    if (start === undefined) return
     // Flush the memtable first. LevelDB would otherwise write the data and its tombstones to one table in
     // the lowest level, which a manual compaction skips.
-    await this.#database.flush().catch(warnIfFull)
+    await this.#tryRewrite({ gte: start, lt: start })
     for (const range of ranges) this.add(range)
     await this.done()
-    for (const range of ranges)
-      if (!this.#stopping) await this.#database.rewrite(range).catch(warnIfFull)
+    for (const range of ranges) {
+      const noSpace = this.#stopping ? null : await this.#tryRewrite(range)
+      if (noSpace !== null) process.emitWarning(noSpace)
+    }
   }
 
   /** Resolves when all ranges added so far are deleted. */
@@ -50,6 +53,17 @@ export class GarbageCollector {
   async stop(): Promise<void> {
     this.#stopping = true
     await this.#work
+  }
+
+  /** Resolves with the error if the compaction might not fit. */
+  async #tryRewrite(range: KeyRange): Promise<Error | null> {
+    try {
+      await this.#database.rewrite(range)
+      return null
+    } catch (error) {
+      if (isDiskFull(error)) return error as Error
+      throw error
+    }
   }
 
   async #collect(): Promise<void> {
@@ -76,9 +90,4 @@ export class GarbageCollector {
       from = Uint8Array.of(...last, 0)
     }
   }
-}
-
-function warnIfFull(error: Error): void {
-  if (!isDiskFull(error)) throw error
-  process.emitWarning(error)
 }

@@ -73,10 +73,6 @@ export class GroupKeyspace implements Keyspace {
     if (error instanceof StorageError) this.#failure ??= error
   }
 
-  flush(): Promise<void> {
-    return this.#parts.database.flush()
-  }
-
   rewrite(keys?: KeyRange): Promise<void> {
     return this.#parts.database.rewrite(keys && this.#range(keys))
   }

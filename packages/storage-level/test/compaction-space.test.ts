@@ -1,0 +1,71 @@
+import { randomBytes } from 'node:crypto'
+import type { StatsFs } from 'node:fs'
+import { mkdtemp, readdir, rm, statfs } from 'node:fs/promises'
+import { tmpdir } from 'node:os'
+import { join } from 'node:path'
+import { smallVolume } from '@coracle/tooling-test-support'
+import { beforeEach, describe, expect, test, vi } from 'vitest'
+import { CompactionSpace } from '../src/compaction-space.ts'
+import { type SharedLevelStorage, sharedLevelStorage } from '../src/index.ts'
+import { entries, MemoryDisk } from './memory-disk.ts'
+
+vi.mock('node:fs/promises', { spy: true })
+
+const MIB = 1 << 20
+
+test.each([
+  ['LevelDB', { '1.log': 8, '2.ldb': 32, 'snapshot-1.data': 100 }, 0, 51],
+  ['LevelDB', { '1.log': 8, '2.ldb': 32 }, 32, 11],
+  ['LevelDB', { '2.ldb': 4_000 }, 0, 576],
+  ['RocksDB', { '2.sst': 1_000, '3.blob': 3_000 }, 0, 4_064],
+] as const)(
+  '%s with %j MiB, of which %i are deleted, needs %i MiB',
+  async (engine, files, deleted, needed) => {
+    const disk = new MemoryDisk()
+    const list = async () => Object.keys(files)
+    const size = async (name: string) => Reflect.get(files, name) * MIB
+    const space = new CompactionSpace('memory', { ...disk.fileSystem, list, size }, engine)
+    disk.setFreeBytes(needed * MIB)
+    await space.check(deleted * MIB)
+    disk.setFreeBytes(needed * MIB - 2)
+    await expect(space.check(deleted * MIB)).rejects.toThrow(`needs ${needed * MIB} free bytes`)
+  },
+)
+
+describe('with a group of 4 MiB, and 2 MiB of free space', () => {
+  let location = ''
+  let disk: SharedLevelStorage
+  beforeEach(async () => {
+    location = await mkdtemp(join(tmpdir(), 'storage-level-'))
+    disk = sharedLevelStorage({ location, fsync: false })
+    await using storage = disk.group('large')
+    await storage.load()
+    const entry = { index: 1, term: 1, type: 'command', data: randomBytes(4 * MIB) } as const
+    await storage.append({ reset: null, entries: [entry], hardState: null })
+    vi.mocked(statfs).mockImplementation(async () => space() as StatsFs)
+    return () => disk.close().then(() => rm(location, { recursive: true }))
+  })
+
+  const space = () => smallVolume(location, 6 * MIB).space()
+
+  test('defragment rejects, a deletion warns, and neither compacts or stops other groups', async () => {
+    using warn = vi.spyOn(process, 'emitWarning').mockReturnValue()
+    const files = await readdir(location)
+    const noSpace = { code: 'IO_FAILED', cause: { code: 'ENOSPC' } }
+    await expect(disk.defragment()).rejects.toMatchObject(noSpace)
+    await disk.delete('large')
+    expect(warn.mock.calls).toMatchObject([[noSpace]])
+    await using other = disk.group('other')
+    await other.load()
+    await other.append(entries(1, 2))
+    expect([await disk.list(), await readdir(location)]).toEqual([['other'], files])
+  })
+
+  test('a deletion frees the space if it has little to copy', async () => {
+    // A restart writes the log to a table.
+    await disk.close()
+    disk = sharedLevelStorage({ location, fsync: false })
+    await disk.delete('large')
+    expect(space().bavail).toBeGreaterThan(5 * MIB)
+  })
+})
