@@ -15,6 +15,7 @@ import {
 } from '../src/index.ts'
 import { CHUNK_KEYS, dataKeys, type KeyRange } from '../src/keys.ts'
 import { prefixed } from '../src/shared/group-keyspace.ts'
+import { openInOtherProcess } from './other-process.ts'
 
 /** Windows cannot read a lock file that is in use. */
 const LOCK_FILE = /lock/i
@@ -140,6 +141,12 @@ export function testConformance({
     crash,
     damageSnapshot: ({ location }) => damageSnapshot(createEngine(location), chunks),
     exclusive: true,
+    // Starting a process is slow, and lock.test.ts has a quick test of the same rule.
+    ...(!quick &&
+      open === levelStorage && {
+        openInOtherProcess: async ({ location }) =>
+          (await openInOtherProcess(location)) === 'opened',
+      }),
     multipleDisks: true,
   })
 }

@@ -155,6 +155,21 @@ test.each<[bug: string, title: RegExp, error: RegExp, overrides: Overrides]>([
     /./,
     (storage) => ({ writeSnapshot: (meta, chunks) => storage.writeSnapshot(meta, chunks) }),
   ],
+  [
+    'an append that is lost while a snapshot is being written',
+    /crash during concurrent/,
+    /lastIndex/,
+    (storage) => {
+      let isWriting = false
+      return {
+        writeSnapshot(...snapshot) {
+          isWriting = true
+          return storage.writeSnapshot(...snapshot).finally(() => (isWriting = false))
+        },
+        append: (batch) => (isWriting ? undefined : storage.append(batch)),
+      }
+    },
+  ],
 ])('the storage suite detects %s', async (_, title, error, overrides) => {
   await expect(runSuite(title, overrides)).rejects.toThrow(error)
 })

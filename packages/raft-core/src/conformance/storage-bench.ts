@@ -9,6 +9,7 @@ export interface Bench {
   session<T>(body: (storage: Storage, stored: Stored) => Promise<T>): Promise<T>
   /** Opens the storage. The test must dispose it or simulate a crash. */
   open(): Promise<Storage>
+  openInOtherProcess(): Promise<boolean>
   crash(): Promise<void>
   damageSnapshot(): Promise<void>
 }

@@ -22,6 +22,7 @@ export function crashTests(test: BenchTest): void {
   appendTests(test)
   compactionTests(test)
   snapshotTests(test)
+  concurrencyTests(test)
 }
 
 async function loaded(bench: Bench): Promise<Storage> {
@@ -205,6 +206,38 @@ function snapshotTests(test: BenchTest): void {
         const isNew = snapshot?.position.index === 2
         await checkSnapshot(reopened, isNew ? 2 : 1, isNew ? NEW : OLD)
         if (isNew) await reopened.writeSnapshot(metaAt(1), chunksOf(OLD, 7_000))
+      })
+    }
+  })
+}
+
+function concurrencyTests(test: BenchTest): void {
+  test('a crash during concurrent log and snapshot writes loses nothing that was acknowledged', async (bench) => {
+    for (const reach of crashPoints(bench.isQuick)) {
+      const storage = await loaded(bench)
+      await storage.append(batchOf({ reset: { index: 0, term: 0 }, entries: entriesOf(1, 3, 2) }))
+      await storage.writeSnapshot(metaAt(1), chunksOf(OLD, 7_000))
+      const progress = { lastIndex: 2, hasNewSnapshot: false, isStopped: false }
+      async function writeLog(): Promise<void> {
+        await storage.compact(metaAt(1).position)
+        for (let index = 3; index <= 10 && !progress.isStopped; index++) {
+          await storage.append(batchOf({ entries: [entryOf(index, 2)] }))
+          progress.lastIndex = index
+        }
+      }
+      const writing = storage.writeSnapshot(metaAt(2), chunksOf(NEW, 30_000))
+      await reach(Promise.all([writing.then(() => (progress.hasNewSnapshot = true)), writeLog()]))
+      progress.isStopped = true
+      const acknowledged = { ...progress }
+      await bench.crash()
+      await bench.session(async (reopened, stored) => {
+        const model = new StorageModel()
+        const lastIndex = Math.max(acknowledged.lastIndex, stored.lastIndex)
+        model.append(batchOf({ entries: entriesOf(1, lastIndex + 1, 2) }))
+        if (stored.compacted.index > 0) model.compact(metaAt(1).position)
+        const isNew = acknowledged.hasNewSnapshot || stored.snapshot?.position.index === 2
+        model.snapshot = isNew ? { meta: metaAt(2), bytes: NEW } : { meta: metaAt(1), bytes: OLD }
+        await checkAgainst(model, reopened, stored)
       })
     }
   })

@@ -7,15 +7,11 @@ import { batchOf, checkAgainst, chunksOf, entriesOf, StorageModel } from './stor
 
 const BYTES = seededBytes(200_003, 1)
 
-/** Tests for `writeSnapshot`, `readSnapshot` and exclusive access. */
-export function snapshotTests(
-  test: BenchTest,
-  areas: { readonly damage: boolean; readonly exclusive: boolean },
-): void {
+/** Tests for `writeSnapshot` and `readSnapshot`. */
+export function snapshotTests(test: BenchTest, areas: { readonly damage: boolean }): void {
   writeTests(test)
   concurrencyTests(test)
   if (areas.damage) corruptionTests(test)
-  if (areas.exclusive) exclusiveTests(test)
 }
 
 export function metaAt(index: number): SnapshotMeta {
@@ -274,6 +270,20 @@ function concurrencyTests(test: BenchTest): void {
     await bench.session((storage) => checkSnapshot(storage, 2, BYTES))
   })
 
+  test('an interrupted snapshot write does not affect concurrent appends', async (bench) => {
+    const model = new StorageModel()
+    await bench.session(async (storage) => {
+      for (let index = 1; index <= 3; index++) {
+        const batch = batchOf({ entries: entriesOf(index, index + 1, 1) })
+        model.append(batch)
+        const writing = storage.writeSnapshot(metaAt(1), brokenAt(BYTES.subarray(0, 50 ** index)))
+        const dropping = rejection(writing, 'a broken stream').then(() => storage.dropUnfinished())
+        await Promise.all([dropping, storage.append(batch)])
+      }
+    })
+    await bench.session((storage, stored) => checkAgainst(model, storage, stored))
+  })
+
   test('log operations can run while a snapshot is being written', async (bench) => {
     const model = new StorageModel()
     const position = { index: 4, term: 1 }
@@ -322,20 +332,5 @@ function corruptionTests(test: BenchTest): void {
         `corrupted data was returned: ${String(error)}`,
       )
     })
-  })
-}
-
-function exclusiveTests(test: BenchTest): void {
-  test('opening a disk that is already in use fails', async (bench) => {
-    await bench.session(async (storage) => {
-      await storage.append(batchOf({ entries: entriesOf(1, 3, 1) }))
-      const second = (async () => {
-        await using other = await bench.open()
-        await other.load()
-      })()
-      await checkRejects(second, Error, 'a second storage on the same disk')
-      await storage.append(batchOf({ entries: entriesOf(3, 5, 1) }))
-    })
-    await bench.session(async (_, stored) => checkEqual(stored.lastIndex, 4, 'the last index'))
   })
 }

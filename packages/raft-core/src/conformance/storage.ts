@@ -5,6 +5,7 @@ import type { Bench, BenchTest } from './storage-bench.ts'
 import { compactionTests } from './storage-compaction.ts'
 import { crashTests } from './storage-crashes.ts'
 import { fullDiskTests, SMALL_DISK_BYTES } from './storage-full-disk.ts'
+import { lockTests } from './storage-lock.ts'
 import { logTests } from './storage-log.ts'
 import { historyTests } from './storage-model.ts'
 import { snapshotTests } from './storage-snapshots.ts'
@@ -48,6 +49,11 @@ export interface StorageConformance<Disk> {
    */
   readonly exclusive?: boolean
   /**
+   * Opens and loads a storage on the disk in another process, which then exits. Resolves with whether
+   * that succeeded. With `exclusive`, enables the test that a lock lasts until the storage is disposed.
+   */
+  readonly openInOtherProcess?: (disk: Disk) => Promise<boolean>
+  /**
    * Set to true if `createDisk` can create several independent disks. The three-node cluster test
    * then runs every node on the storage under test. Otherwise, two of the nodes use a fake storage.
    * Default false.
@@ -77,10 +83,8 @@ export function storageConformance<Disk>(suite: StorageConformance<Disk>): void 
   const test = testOn(suite, () => suite.createDisk())
   logTests(test)
   compactionTests(test)
-  snapshotTests(test, {
-    damage: suite.damageSnapshot !== undefined,
-    exclusive: suite.exclusive ?? false,
-  })
+  snapshotTests(test, { damage: suite.damageSnapshot !== undefined })
+  if (suite.exclusive) lockTests(test, { hasOtherProcess: suite.openInOtherProcess !== undefined })
   historyTests(test)
   if (suite.crash !== undefined) crashTests(test)
   const createSmallDisk = suite.createSmallDisk?.bind(suite, scale(suite, SMALL_DISK_BYTES))
@@ -122,6 +126,7 @@ function benchOn<Disk>(suite: StorageConformance<Disk>, disk: Disk): Bench {
       return await body(storage, await storage.load())
     },
     open: () => suite.open(disk),
+    openInOtherProcess: async () => suite.openInOtherProcess?.(disk) ?? false,
     crash: async () => suite.crash?.(disk),
     damageSnapshot: async () => suite.damageSnapshot?.(disk),
   }
