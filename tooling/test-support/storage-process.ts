@@ -95,6 +95,18 @@ export function storageProcessTests({
       await assertEntries(storage, { lastIndex, acknowledged })
     })
 
+  // Only Linux has strace.
+  if (process.platform === 'linux')
+    test('an append reaches fdatasync, and fails if that system call fails', async () => {
+      const strace = ['strace', '-fqq', '--trace=fdatasync', '--status=none', '--signal=none']
+      const wrapper = [...strace, '--inject=fdatasync:error=EIO:when=20+']
+      await using child = await startWriter(writer, { fsync: true, dataBytes: 1, wrapper })
+      const lines: string[] = []
+      // strace counts the calls of each thread separately.
+      for await (const line of child.lines) if (lines.push(line) === 200) break
+      assert.match(lines.at(-1) ?? 'no output; is strace installed?', /IO_FAILED/)
+    })
+
   test('append fails when the disk is full, without losing acknowledged entries', async () => {
     await using child = await startWriter(writer, {
       fsync: true,
@@ -133,18 +145,23 @@ interface Writer extends AsyncDisposable {
 
 /**
  * Starts the writer process with a new data directory. `maxFileBytes` sets a file size limit to
- * simulate a full disk.
+ * simulate a full disk. `wrapper` is a command that runs Node.js.
  */
 async function startWriter(
   program: URL,
-  options: { readonly fsync: boolean; readonly dataBytes: number; readonly maxFileBytes?: number },
+  options: {
+    readonly fsync: boolean
+    readonly dataBytes: number
+    readonly maxFileBytes?: number
+    readonly wrapper?: readonly string[]
+  },
 ): Promise<Writer> {
-  const { fsync, dataBytes, maxFileBytes } = options
+  const { fsync, dataBytes, maxFileBytes, wrapper = [] } = options
   const root = await mkdtemp(join(tmpdir(), 'storage-process-'))
   const location = join(root, 'data')
   const path = fileURLToPath(program)
   const limit = maxFileBytes === undefined ? 'unlimited' : maxFileBytes / 512
-  const shell = ['-c', `ulimit -f ${limit} && exec "$0" "$@"`, process.execPath]
+  const shell = ['-c', `ulimit -f ${limit} && exec "$0" "$@"`, ...wrapper, process.execPath]
   // A full disk also fails the storage's background work, which is reported as a warning.
   if (maxFileBytes !== undefined) shell.push('--no-warnings')
   const child = spawn(

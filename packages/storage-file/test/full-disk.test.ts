@@ -1,5 +1,6 @@
 import { openSync, type StatsFs } from 'node:fs'
 import { open, statfs } from 'node:fs/promises'
+import { constants } from 'node:os'
 import { Readable } from 'node:stream'
 import { buffer } from 'node:stream/consumers'
 import { bootstrapMembership, ORIGIN } from '@coracle/raft-core'
@@ -186,4 +187,16 @@ test.each([
 
   // A snapshot from the leader may use the reserve.
   await write(3 << 20, false)
+})
+
+test('a snapshot that exceeds a quota is deleted, although the error has no code', async (context) => {
+  context.skip(process.platform === 'win32', 'Windows has no EDQUOT')
+  await using storage = smallStorage(directory.data)
+  await storage.load()
+  const cause = Object.assign(new Error('unknown error'), { errno: -constants.errno.EDQUOT })
+  vi.mocked(writeFully).mockRejectedValueOnce(cause)
+  const meta = { position: ORIGIN, membership: bootstrapMembership([]), membershipIndex: 0 }
+  const writing = storage.writeSnapshot(meta, Readable.from([Buffer.of(7)]))
+  await expect(writing).rejects.toMatchObject({ cause })
+  expect(await filesIn(directory.data)).not.toContain('snapshot-1')
 })

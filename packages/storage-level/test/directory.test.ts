@@ -157,6 +157,14 @@ describe('an error of the engine', () => {
     },
   )
 
+  test('that reports an exceeded quota deletes temporary files, although the disk has space', async () => {
+    disk.files.set('snapshot-1.tmp', Buffer.of())
+    disk.setFreeBytes(2 ** 30)
+    disk.failNext('open', new Error('IO error: 000005.ldb: Disk quota exceeded'))
+    await open()
+    expect(disk.fileNames).toEqual([])
+  })
+
   test('while closing does not replace the error that caused it', async () => {
     disk.failNext('write without sync', new Error('no space left'))
     disk.failNext('close')

@@ -10,6 +10,7 @@ import { levelStorage, sharedLevelStorage } from '../src/index.ts'
 import type { RocksDatabase } from '../src/rocksdb-binding.ts'
 import { RocksDbEngine } from '../src/rocksdb-engine.ts'
 import { copyLiveDirectory, testConformance, testGroupConformance } from './conformance.ts'
+import { testEngineAssumptions } from './engine-assumptions.ts'
 import { testFileConformance } from './file-conformance.ts'
 import { hasRocksDb, loadBinding, rocksStorage } from './rocksdb.ts'
 
@@ -62,6 +63,10 @@ async function flipBit(path: string): Promise<void> {
 
 describe.runIf(hasRocksDb)('snapshot files with RocksDB', () => {
   testFileConformance({ isShared: false, rocksdb: hasRocksDb ? loadBinding() : null })
+})
+
+describe.runIf(hasRocksDb)('assumptions about RocksDB', () => {
+  testEngineAssumptions(hasRocksDb ? loadBinding() : null)
 })
 
 describe.runIf(hasRocksDb)('a group on RocksDB', () => {

@@ -290,10 +290,9 @@ describe('a shared directory', () => {
     await using a = disk.group('a')
     await expect(a.load()).rejects.toMatchObject({ code: 'CORRUPT' })
     await using b = disk.group('b')
-    await b.load()
-    await expect(buffer((await b.readSnapshot())!.chunks)).rejects.toMatchObject({
-      code: 'CORRUPT',
-    })
+    await expect(b.load()).rejects.toMatchObject({ code: 'CORRUPT' })
+    await using c = disk.group('c')
+    expect((await c.load()).lastIndex).toBe(0)
   })
 
   test('rejects snapshotFiles: false if a corrupt group would keep its file', async () => {

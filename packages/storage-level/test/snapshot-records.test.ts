@@ -1,5 +1,7 @@
 /** Tests the disk space, errors and cleanup of snapshots. */
+import { Readable } from 'node:stream'
 import { bootstrapMembership, ORIGIN, type Storage } from '@coracle/raft-core'
+import { SnapshotFileWriter } from '@coracle/raft-core/internal'
 import { beforeEach, describe, expect, test, vi } from 'vitest'
 import { sharedStorageOn } from '../src/index.ts'
 import { CHUNK_KEYS, chunkKey, chunkKeys, SNAPSHOT_KEY } from '../src/keys.ts'
@@ -269,6 +271,29 @@ describe('a snapshot file', () => {
     const storage = await disk.load()
     await writeSnapshot(storage, 100, true)
     expect(await readSnapshot(storage)).toBe(100)
+  })
+
+  test.each([100, CHUNK, CHUNK + 1])(
+    'of %i bytes from another member is rejected',
+    async (bytes) => {
+      const other = new MemoryDisk()
+      const meta = { position: ORIGIN, membership: bootstrapMembership([]), membershipIndex: 0 }
+      await (
+        await other.load()
+      ).writeSnapshot(meta, Readable.from([Buffer.alloc(bytes).fill(1, bytes - 1)]))
+      await writeSnapshot(await disk.load(), bytes)
+      expect(await readSnapshot(await disk.load())).toBe(bytes)
+      disk.files.clear()
+      await expect(disk.load()).rejects.toThrow("do not copy another member's file")
+      disk.files.set('snapshot-1.data', other.files.get('snapshot-1.data')!)
+      await expect(disk.load()).rejects.toThrow('has the checksum of another snapshot')
+    },
+  )
+
+  test('is accepted if its record has no checksum, as in release 0.9', async () => {
+    using _ = vi.spyOn(SnapshotFileWriter.prototype, 'checksum', 'get').mockReturnValue(0)
+    await writeSnapshot(await disk.load(), 100)
+    expect(await readSnapshot(await disk.load())).toBe(100)
   })
 
   test('keeps its generation to itself if a restart also finds older chunks', async () => {

@@ -1,0 +1,3 @@
+import { testEngineAssumptions } from './engine-assumptions.ts'
+
+testEngineAssumptions(null)
