@@ -35,13 +35,10 @@ export class GarbageCollector {
     if (start === undefined) return
     // Flush the memtable first. LevelDB would otherwise write the data and its tombstones to one table in
     // the lowest level, which a manual compaction skips.
-    await this.#tryRewrite({ gte: start, lt: start })
+    await this.#rewriteIfItFits({ gte: start, lt: start })
     for (const range of ranges) this.add(range)
     await this.done()
-    for (const range of ranges) {
-      const noSpace = this.#stopping ? null : await this.#tryRewrite(range)
-      if (noSpace !== null) process.emitWarning(noSpace)
-    }
+    for (const range of ranges) if (!this.#stopping) await this.#rewriteIfItFits(range)
   }
 
   /** Resolves when all ranges added so far are deleted. */
@@ -55,15 +52,10 @@ export class GarbageCollector {
     await this.#work
   }
 
-  /** Resolves with the error if the compaction might not fit. */
-  async #tryRewrite(range: KeyRange): Promise<Error | null> {
-    try {
-      await this.#database.rewrite(range)
-      return null
-    } catch (error) {
-      if (isDiskFull(error)) return error as Error
-      throw error
-    }
+  async #rewriteIfItFits(range: KeyRange): Promise<void> {
+    await this.#database.rewrite(range).catch((error: unknown) => {
+      if (!isDiskFull(error)) throw error
+    })
   }
 
   async #collect(): Promise<void> {

@@ -48,13 +48,11 @@ describe('with a group of 4 MiB, and 2 MiB of free space', () => {
 
   const space = () => smallVolume(location, 6 * MIB).space()
 
-  test('defragment rejects, a deletion warns, and neither compacts or stops other groups', async () => {
-    using warn = vi.spyOn(process, 'emitWarning').mockReturnValue()
+  test('defragment rejects, a deletion succeeds, and neither compacts or stops other groups', async () => {
     const files = await readdir(location)
     const noSpace = { code: 'IO_FAILED', cause: { code: 'ENOSPC' } }
     await expect(disk.defragment()).rejects.toMatchObject(noSpace)
     await disk.delete('large')
-    expect(warn.mock.calls).toMatchObject([[noSpace]])
     await using other = disk.group('other')
     await other.load()
     await other.append(entries(1, 2))
