@@ -4,7 +4,7 @@ import { Server } from 'node:net'
 import { type as systemName, tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { ClassicLevel } from 'classic-level'
-import { beforeEach, expect, test, vi } from 'vitest'
+import { afterEach, beforeEach, expect, test, vi } from 'vitest'
 import { levelStorage, sharedLevelStorage } from '../src/index.ts'
 import { lockDirectory } from '../src/lock.ts'
 import { entries } from './memory-disk.ts'
@@ -24,6 +24,8 @@ beforeEach(async (context) => {
   return () => rm(root, { recursive: true })
 })
 
+afterEach(() => void vi.resetAllMocks())
+
 async function load(path = location) {
   const storage = levelStorage({ location: path, fsync: false })
   await storage.load()
@@ -39,7 +41,7 @@ test('a directory stays locked after its process has tried to open it again, and
   await using _ = await load()
   await expect(load()).rejects.toMatchObject(LOCKED)
   await cp(location, join(root, 'copy'), { recursive: true })
-  await using _copy = await load(join(root, 'copy'))
+  await (await load(join(root, 'copy'))).close()
   expect(await openInOtherProcess(location)).toBe('LOCKED')
 })
 
@@ -63,18 +65,18 @@ test('a write fails after a program that ignores the lock has opened the directo
 })
 
 test("a process that may not create sockets gets a warning, and uses the engine's lock", async () => {
-  using _system = vi.mocked(systemName).mockReturnValue('Linux')
-  using _listen = vi.spyOn(Server.prototype, 'listen').mockImplementation(() => {
+  vi.mocked(systemName).mockReturnValue('Linux')
+  vi.spyOn(Server.prototype, 'listen').mockImplementation(() => {
     throw Object.assign(new Error('permission denied'), { code: 'EACCES' })
   })
-  using warn = vi.spyOn(process, 'emitWarning').mockReturnValue()
+  const warn = vi.spyOn(process, 'emitWarning').mockReturnValue()
   await using _ = await load()
-  expect(String(warn.mock.lastCall)).toContain("has only the engine's lock")
+  expect(String(warn.mock.lastCall?.[0])).toContain("has only the engine's lock")
   await expect(load()).rejects.toMatchObject(LOCKED)
 })
 
 test('on macOS, a directory is in use if opening it with O_EXLOCK would block', async () => {
-  using _ = vi.mocked(systemName).mockReturnValue('Darwin')
+  vi.mocked(systemName).mockReturnValue('Darwin')
   vi.mocked(open).mockImplementationOnce(() => {
     throw Object.assign(new Error('resource temporarily unavailable'), { code: 'EAGAIN' })
   })

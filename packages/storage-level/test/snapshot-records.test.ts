@@ -258,7 +258,7 @@ describe('a snapshot file', () => {
     const reader = call === 'rename' ? await storage.readSnapshot() : null
     disk.failNext(call)
     await writeSnapshot(storage, 5)
-    expect(String(warn.mock.lastCall)).toContain('keeps the unused file snapshot-1.data')
+    expect(String(warn.mock.lastCall?.[0])).toContain('keeps the unused file snapshot-1.data')
     expect(await readSnapshot(await disk.load())).toBe(5)
     expect(disk.fileNames).toEqual([])
     await reader?.chunks[Symbol.asyncIterator]().return?.()
