@@ -306,7 +306,9 @@ export class Connection implements GrpcConnection, HttpConnection {
     for (const stream of this.#streams.values()) stream.terminate(CLOSING)
     this.#sender.buffer.flush()
     this.#close()
-    this.#socket.end(() => this.#socket.destroy())
+    // The server destroys the socket later. Doing so now could reset the connection, and Windows would
+    // then discard the statuses that the client has not read yet.
+    this.#socket.end()
   }
 
   /** Closes the connection immediately. */
