@@ -45,3 +45,10 @@ in_wine() {
   cat "$work/output"
   return "$status"
 }
+
+wine_tests() {
+  local skipped
+  skipped=$(grep -v '^#' .ci/wine-skips.txt | paste -sd '|')
+  cat .ci/wine-skips.txt
+  in_wine node node_modules/vitest/vitest.mjs run --mode quick --testNamePattern "^(?!.*($skipped))"
+}

@@ -10,7 +10,7 @@ const FULL = '20260101T000000000Z-01234567/0000000000000001-20260101T000000000Z.
 
 beforeEach(async () => {
   const cwd = vi.spyOn(process, 'cwd').mockReturnValue(await newDirectory())
-  vi.stubEnv('HOME', '/home/operator')
+  for (const name of ['HOME', 'USERPROFILE']) vi.stubEnv(name, '/home/operator')
   return () => cwd.mockRestore()
 })
 
@@ -29,7 +29,8 @@ test.each([
   ['s3://b\r', 's3://b'],
   ['/srv/archive\r', '/srv/archive'],
   ['"~/p"', '/home/operator/p'],
-])('normalises the location %j to %s', async (location, address) => {
+])('normalises the location %j to %s', async (location, normalised) => {
+  const address = normalised.startsWith('/') ? resolve(normalised) : normalised
   expect(await open(location)).toEqual({ address, warnings: [] })
 })
 
@@ -57,9 +58,10 @@ test.each([
   await expect(open(location)).rejects.not.toThrow('hush')
 })
 
-test.each(['"s3://b/p"', 's3//b/p', 'user@nas:/p', '~/p', 'p\r'])(
+test.for(['"s3://b/p"', 's3//b/p', 'user@nas:/p', '~/p', 'p\r'])(
   'keeps using an existing archive at the mistyped path %j',
-  async (location) => {
+  async (location, { skip }) => {
+    skip(process.platform === 'win32' && /[":\r]/.test(location), 'Windows forbids this name')
     const address = resolve(location)
     await mkdir(join(address, dirname(FULL)), { recursive: true })
     await writeFile(join(address, FULL), '')
@@ -77,7 +79,10 @@ test.each([
   })
 })
 
-test('backup and restore both warn when they use an archive location that looks mistyped', async () => {
+test('backup and restore both warn when they use an archive location that looks mistyped', async ({
+  skip,
+}) => {
+  skip(process.platform === 'win32', 'Windows forbids this name')
   const { client, agent, to } = await newBackedUp({ to: resolve('p') })
   await agent.close()
   await rename(to, `${to}\r`)

@@ -1,7 +1,7 @@
 import { setMaxListeners } from 'node:events'
 import { mkdtemp, readdir, readFile, rm, writeFile } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
-import { join } from 'node:path'
+import { join, sep } from 'node:path'
 import { type EmbeddedServer, memberId, nodeIdOf, startServer } from '@coracle/etcd-api'
 import type { EtcdClient } from '@coracle/etcd-client'
 import { BACKUP_KEYS, type BackupStatus, parseBackupStatus } from '@coracle/etcd-protocol'
@@ -183,7 +183,10 @@ function formatPair(pair: KeyValue): string {
 /** Lists the archive's file names in sorted order. */
 export async function listFiles(directory: string): Promise<readonly string[]> {
   const names = await readdir(directory, { recursive: true })
-  return names.filter((name) => /\.(?:full|changes)$/.test(name)).sort()
+  return names
+    .filter((name) => /\.(?:full|changes)$/.test(name))
+    .map((name) => name.replaceAll(sep, '/'))
+    .sort()
 }
 
 /** Finds the change file that contains this revision. */

@@ -21,10 +21,12 @@ test('overlapping calls of saveBackup leave one complete, private file', async (
   await Promise.all([1, 2, 3].map(() => saveBackup(member, path)))
   expect((await readBackup(await readFile(path))).index).toBeGreaterThanOrEqual(index)
   expect(await readdir(directory)).toEqual(['file'])
-  expect((await stat(path)).mode & 0o777).toBe(0o600)
+  // Windows has no permission bits.
+  expect((await stat(path)).mode & 0o777).toBe(process.platform === 'win32' ? 0o666 : 0o600)
 })
 
-test('saveBackup replaces the target of a symbolic link', async () => {
+test('saveBackup replaces the target of a symbolic link', async ({ skip }) => {
+  skip(process.platform === 'win32', 'Windows needs a privilege for symbolic links')
   const { directory, path, member } = await saveFirst()
   const { index } = await member.node.propose(COMMAND)
   await symlink(path, join(directory, 'link'))
@@ -32,7 +34,8 @@ test('saveBackup replaces the target of a symbolic link', async () => {
   expect((await readBackup(await readFile(path))).index).toBeGreaterThanOrEqual(index)
 })
 
-test('saveBackup creates the missing target of a symbolic link', async () => {
+test('saveBackup creates the missing target of a symbolic link', async ({ skip }) => {
+  skip(process.platform === 'win32', 'Windows needs a privilege for symbolic links')
   const { directory, path, member } = await saveFirst()
   await rm(path)
   await symlink(path, join(directory, 'link'))

@@ -284,7 +284,8 @@ describe('lock', () => {
     await expect(failing).rejects.toMatchObject({ code: 'LOCK_LOST', cause })
   })
 
-  test('rejects a write from a paused process whose lock has expired', async () => {
+  test('rejects a write from a paused process whose lock has expired', async ({ skip }) => {
+    skip(process.platform === 'win32', 'Windows has no SIGSTOP')
     const fixture = join(import.meta.dirname, 'paused-holder.fixture.js')
     const holder = startProgram(process.execPath, [...FROM_SOURCES, fixture, server.addresses[0]!])
     await holder.printed('holds')

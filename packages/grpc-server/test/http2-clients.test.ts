@@ -406,21 +406,19 @@ describe('keepalive and idle timeout', () => {
     expect(await sendRequest(client, 'Echo', hello)).toMatchObject({ code: '0' })
   })
 
-  test.runIf(existsSync('/proc/net/tcp'))(
-    'TCP keepalive is enabled on both TLS and plaintext connections',
-    async () => {
-      const tls = certify('server', '127.0.0.1')
-      const listen = ['http://127.0.0.1:0', 'https://127.0.0.1:0']
-      const { server } = await startServer({}, { tls, listen })
-      const plain = connect(`http://${server.addresses[0]}`)
-      const secure = connect(`https://${server.addresses[1]}`, { ca: tls.cert })
-      sessions.push(plain, secure)
-      for (const client of [plain, secure])
-        expect(await sendRequest(client, 'Echo', hello)).toMatchObject({ code: '0' })
-      const ports = [plain, secure].map(({ socket }) => socket.localPort!)
-      await until(() => ports.every((port) => keptAlive().includes(port)))
-    },
-  )
+  test('TCP keepalive is enabled on both TLS and plaintext connections', async ({ skip }) => {
+    skip(process.platform !== 'linux', 'only Linux has /proc')
+    const tls = certify('server', '127.0.0.1')
+    const listen = ['http://127.0.0.1:0', 'https://127.0.0.1:0']
+    const { server } = await startServer({}, { tls, listen })
+    const plain = connect(`http://${server.addresses[0]}`)
+    const secure = connect(`https://${server.addresses[1]}`, { ca: tls.cert })
+    sessions.push(plain, secure)
+    for (const client of [plain, secure])
+      expect(await sendRequest(client, 'Echo', hello)).toMatchObject({ code: '0' })
+    const ports = [plain, secure].map(({ socket }) => socket.localPort!)
+    await until(() => ports.every((port) => keptAlive().includes(port)))
+  })
 
   test('a client may ping after every response, to measure its bandwidth', async () => {
     const { server } = await startServer({ keepaliveMinTimeMs: 60_000 })
@@ -600,7 +598,8 @@ describe('TLS', () => {
     await expect(startServer({}, { listen: ['https://127.0.0.1:0'] })).rejects.toThrow(TypeError)
   })
 
-  test('is enabled per Unix socket, and the sockets are removed on shutdown', async () => {
+  test('is enabled per Unix socket, and the sockets are removed on shutdown', async ({ skip }) => {
+    skip(process.platform === 'win32', 'Windows has no Unix socket files')
     const directory = await mkdtemp(join(tmpdir(), 'coracle-test-'))
     try {
       const [plain, secure] = [join(directory, 'plain'), join(directory, 'secure')]

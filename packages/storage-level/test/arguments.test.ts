@@ -4,7 +4,7 @@ import { join } from 'node:path'
 import { Readable } from 'node:stream'
 import { bootstrapMembership, ORIGIN } from '@coracle/raft-core'
 import { captureWarnings } from '@coracle/tooling-test-support/warnings'
-import { beforeEach, expect, onTestFinished, test } from 'vitest'
+import { beforeEach, expect, test } from 'vitest'
 import { levelStorage, sharedLevelStorage } from '../src/index.ts'
 
 let location: string
@@ -55,7 +55,8 @@ test('closing during load releases the directory lock', async () => {
 
 test('a relative location is unaffected by later changes to the working directory', async () => {
   const before = process.cwd()
-  onTestFinished(() => process.chdir(before))
+  // Windows cannot delete the working directory.
+  using _ = { [Symbol.dispose]: () => process.chdir(before) }
   process.chdir(location)
   await using storage = levelStorage({ location: 'data' })
   await mkdir('elsewhere')

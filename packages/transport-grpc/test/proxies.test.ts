@@ -20,12 +20,19 @@ async function startProxy(onSocket: (socket: Socket) => void): Promise<string> {
 test.each([
   ['destroy', {}],
   ['resetAndDestroy', {}],
-  ['destroy', { tls }],
+  // On Windows, `destroy` causes a reset, which could also mean that the certificate was rejected.
+  ['end', { tls }],
 ] as const)(
   'reports a peer as down if its proxy keeps closing connections (%s, %#)',
   async (hangUp, options) => {
     const a = await startNode('a', { ...EAGER, ...options })
-    a.transport.setPeers([{ id: 'b', address: await startProxy((socket) => socket[hangUp]()) }])
+    const address = await startProxy((socket) =>
+      socket
+        .on('error', () => {})
+        .resume()
+        [hangUp](),
+    )
+    a.transport.setPeers([{ id: 'b', address }])
     await until(() => a.down.length > 0)
     expect(a.down).toContain('b')
   },

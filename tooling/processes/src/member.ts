@@ -25,6 +25,7 @@ interface Run {
  */
 const READY = 'ready to serve client requests'
 const KEPT_LINES = 5_000
+const IS_WINDOWS = process.platform === 'win32'
 
 /** A cluster member. Disposal kills its processes but keeps its data directory. */
 export class Member implements AsyncDisposable {
@@ -73,7 +74,7 @@ export class Member implements AsyncDisposable {
     // A test keeps running after it times out, so it may call `start` after cleanup. Throw to avoid
     // leaking a process.
     if (this.#isDisposed) throw new Error(`${this.plan.name} is disposed`)
-    const { command, isDetached = false } = this.product
+    const { command, isDetached = IS_WINDOWS } = this.product
     let onReady = (): void => {}
     const serves = new Promise<void>((resolve) => (onReady = resolve))
     const process = new Child([...through, ...command, ...this.flags, ...flags], {
@@ -108,9 +109,10 @@ export class Member implements AsyncDisposable {
     await this.#latest?.process[Symbol.asyncDispose]()
   }
 
-  /** Shuts down gracefully with SIGTERM. */
+  /** Shuts down gracefully with SIGTERM or, on Windows, by closing the IPC channel. */
   stop(): Promise<Exit> {
-    this.process.kill('SIGTERM')
+    if (IS_WINDOWS) this.process.disconnect()
+    else this.process.kill('SIGTERM')
     return this.process.exited
   }
 

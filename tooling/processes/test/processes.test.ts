@@ -18,7 +18,10 @@ function scripted(script: string): Product {
 const STAY = 'setInterval(() => {}, 1_000)'
 const SERVE = `console.error('ready to serve client requests'); ${STAY}`
 
-test('disposing a cluster kills all members, even paused ones, and deletes their data', async () => {
+test('disposing a cluster kills all members, even paused ones, and deletes their data', async ({
+  skip,
+}) => {
+  skip(process.platform === 'win32', 'Windows has no SIGSTOP')
   const cluster = await startCluster(scripted(SERVE), { size: 2 })
   cluster.members[0]!.pause()
   await cluster[Symbol.asyncDispose]()
@@ -74,7 +77,8 @@ test('disposing a cluster cancels a pending member restart', async () => {
 })
 
 test("writes to a child's stdin and captures its complete stderr", async () => {
-  await using child = new Child(['sh', '-c', 'read line; printf "got $line" >&2'])
+  const script = `process.stdin.once('data', (line) => process.stderr.write(('got ' + line).trim(), () => process.exit()))`
+  await using child = new Child([process.execPath, '-e', script])
   child.enter('this')
   expect(await child.exited).toEqual({ code: 0, signal: null, why: null })
   expect(child.output).toBe('got this')

@@ -5,7 +5,7 @@ import { ROOT } from '../workspace.js'
 
 test.each([
   ['packages/raft-core', [], []],
-  ['packages/etcd-client', [], ['apps/kv-server']],
+  ['packages/coordination', [], ['apps/kv-server']],
   ['apps/kv-server', ['apps/kv-server'], ['apps/kv-server']],
   ['apps/playground', [], ['apps/playground']],
   ['tooling/tasks', [], ['packages/*', 'apps/kv-server']],

@@ -1,7 +1,9 @@
+import { once } from 'node:events'
 import { mkdtempSync, readFileSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
-import { expect, onTestFinished, test } from 'vitest'
+import pino from 'pino'
+import { expect, onTestFinished, test, vi } from 'vitest'
 import { openLog } from '../../src/base/log/log.ts'
 
 function directory(): string {
@@ -12,6 +14,7 @@ function directory(): string {
 
 test('the logger writes to every output and appends to existing files', async () => {
   const [a, b] = ['a.log', 'b.log'].map((name) => join(directory(), name)) as [string, string]
+  using opened = vi.spyOn(pino, 'destination')
   for (const msg of ['first', 'second']) {
     const { log, settle, flush } = openLog({ level: 'info', format: 'json', outputs: [a, b, a] })
     log.info(msg)
@@ -19,6 +22,11 @@ test('the logger writes to every output and appends to existing files', async ()
     log.info('last')
     await settle()
     flush()
+  }
+  // A log stays open until the process exits, but Windows cannot delete an open file.
+  for (const { value: stream } of opened.mock.results) {
+    stream.end()
+    await once(stream, 'close')
   }
   const messages = (path: string): string[] =>
     [...readFileSync(path, 'utf8').matchAll(/"msg":"(\w+)"/g)].map(([, msg = '']) => msg)

@@ -4,10 +4,12 @@ import { mkdir, mkdtemp, rm, writeFile } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { fileURLToPath } from 'node:url'
-import { expect, onTestFinished, test } from 'vitest'
+import { beforeEach, expect, onTestFinished, test } from 'vitest'
 import { COMMANDS } from '../../src/commands.ts'
 
 const ENTRY_POINT = fileURLToPath(new URL('../../deploy/image/coracle-entrypoint', import.meta.url))
+
+beforeEach(({ skip }) => skip(process.platform === 'win32', 'Windows has no POSIX shell'))
 
 async function createStub(): Promise<string> {
   const bin = await mkdtemp(join(tmpdir(), 'coracle-test-'))

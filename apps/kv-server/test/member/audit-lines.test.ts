@@ -108,7 +108,8 @@ test('supports log rotation by renaming or truncating the file', async () => {
   await audit[Symbol.asyncDispose]()
   expect(summarize(await readFile(`${path}.1`, 'utf8'))).toEqual(['Put'])
   expect(summarize(await readFile(path, 'utf8'))).toEqual(['Compact'])
-  expect((await stat(path)).mode & 0o777).toBe(0o600)
+  // Windows has no permission bits.
+  expect((await stat(path)).mode & 0o777).toBe(process.platform === 'win32' ? 0o666 : 0o600)
 })
 
 test('appends a newline if the existing file ends with a partial line', async () => {
@@ -119,7 +120,8 @@ test('appends a newline if the existing file ends with a partial line', async ()
   expect(await readFile(path, 'utf8')).toMatch(/^{"ts":\n{.*}\n$/)
 })
 
-test('buffers lines without blocking until a named pipe has a reader', async () => {
+test('buffers lines without blocking until a named pipe has a reader', async ({ skip }) => {
+  skip(process.platform === 'win32', 'Windows has no FIFOs')
   execFileSync('mkfifo', [join(directory, 'pipe')])
   const messages: string[] = []
   const { path, audit } = await inFile('pipe', messages)

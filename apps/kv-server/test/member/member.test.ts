@@ -46,7 +46,8 @@ test('a member can be configured with environment variables only', async () => {
   await member.ready
   await using client = directClient(address)
   await client.put('a', 'b')
-  member.kill('SIGTERM')
+  if (process.platform === 'win32') await member[Symbol.asyncDispose]()
+  else member.kill('SIGTERM')
   expect(await member.exited).toEqual({ code: 0, signal: null, why: null })
   for (const { fields } of lines)
     expect(fields).toMatchObject({ level: expect.any(String), ts: expect.any(String) })
@@ -108,6 +109,7 @@ test('logs in console format and filters by level', async () => {
   const code = await new Promise((resolve) => {
     member.once('close', resolve)
   })
-  expect(code).toBe(0)
+  // On Windows, a signal from another process cannot be handled.
+  expect(code).toBe(process.platform === 'win32' ? null : 0)
   expect(text).toMatch(/^\S+Z WARN {2}unrecognized environment variable ETCD_SOMETHING_NEW\n$/)
 })

@@ -137,7 +137,8 @@ describe('error responses', () => {
   })
 
   test('rejects a body that exceeds the etcd or gRPC size limit', async () => {
-    const key = 'A'.repeat(5 << 20)
+    // Just above the limit. Unread data would cause a reset, on which Windows discards the response.
+    const key = 'A'.repeat(4 << 20)
     for (const [path, body] of [
       ['/v3/kv/put', { key: FOO, value: key }],
       ['/v3/kv/range', { key, serializable: true }],

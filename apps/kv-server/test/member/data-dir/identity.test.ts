@@ -33,7 +33,8 @@ beforeEach(async () => {
 })
 afterEach(() => rm(root, { recursive: true }))
 
-test('startup fsyncs every ancestor directory of member.json', async () => {
+test('startup fsyncs every ancestor directory of member.json', async ({ skip }) => {
+  skip(process.platform === 'win32', 'Windows needs a privilege for symbolic links')
   const dataDir = join(root, 'link')
   await symlink(config.dataDir, dataDir)
   // Spy on `open` to see which directories are synced. The code opens a directory only to fsync it.

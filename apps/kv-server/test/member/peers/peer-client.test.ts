@@ -53,7 +53,8 @@ async function unresponsivePort(): Promise<{ readonly port: number } & Disposabl
   }
 }
 
-test('tries the next URL if a connection is refused or dropped', async () => {
+test('tries the next URL if a connection is refused or dropped', async ({ skip }) => {
+  skip(process.platform !== 'linux', 'only Linux ignores connections when a backlog is full')
   const [port] = await freePorts(1)
   using deaf = await unresponsivePort()
   const done = { response: new TextEncoder().encode('done') }
@@ -87,7 +88,8 @@ test('the handshake timeout starts after the DNS lookup', async () => {
   )
 })
 
-test('reports why each URL did not return a member list', async () => {
+test('reports why each URL did not return a member list', async ({ skip }) => {
+  skip(process.platform !== 'linux', 'only Linux ignores connections when a backlog is full')
   const [port] = await freePorts(1)
   using deaf = await unresponsivePort()
   const urls = [`http://127.0.0.1:${port}`, `http://localhost:${deaf.port}`]

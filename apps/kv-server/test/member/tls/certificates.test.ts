@@ -1,4 +1,5 @@
 import { X509Certificate } from 'node:crypto'
+import { join } from 'node:path'
 import { certify } from '@coracle/tooling-test-support/certificates'
 import { describe, expect, test } from 'vitest'
 import { parseCommandLine, type Settings } from '../../../src/member/flags/parse.ts'
@@ -180,7 +181,7 @@ describe('TLS flags', () => {
   test('certificate files take precedence over generated certificates in the data directory', () => {
     const made = resolveClientTls(settingsOf('--auto-tls', '--self-signed-cert-validity=3'), around)
     expect(made).toMatchObject({
-      certFile: '/data/fixtures/client/cert.pem',
+      certFile: join('/data/fixtures/client/cert.pem'),
       selfSigned: { hosts: ['127.0.0.1'], years: 3 },
     })
     const given = resolveClientTls(settingsOf(...PAIR, '--auto-tls'), around)

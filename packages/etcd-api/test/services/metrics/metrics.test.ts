@@ -3,7 +3,6 @@ import { bootstrapMembership, type Message, startNode, type Transport } from '@c
 import { memoryStorage } from '@coracle/storage-memory'
 import { memoryNetwork } from '@coracle/transport-memory'
 import { kvStateMachine } from '@coracle/kv-state-machine'
-import { existsSync } from 'node:fs'
 import { afterAll, beforeAll, describe, expect, test, vi } from 'vitest'
 import { etcdMetrics, etcdServer, nodeIdOf } from '../../../src/index.ts'
 import { CLUSTER_ID, type Harness, MEMBER_ID, startHarness, text } from '../../support/harness.ts'
@@ -346,19 +345,17 @@ describe('a member', () => {
     ])
   })
 
-  test.runIf(existsSync('/proc/self/stat'))(
-    'virtual memory usage is exported as a metric',
-    async () => {
-      const [used, most, resident] = await Promise.all([
-        valueOf('process_virtual_memory_bytes'),
-        valueOf('process_virtual_memory_max_bytes'),
-        valueOf('process_resident_memory_bytes'),
-      ])
-      expect(used).toBeGreaterThan(resident)
-      expect(most).toBeGreaterThanOrEqual(used)
-      expect(used % 4096).toBe(0)
-    },
-  )
+  test('virtual memory usage is exported as a metric', async ({ skip }) => {
+    skip(process.platform !== 'linux', 'only Linux has /proc')
+    const [used, most, resident] = await Promise.all([
+      valueOf('process_virtual_memory_bytes'),
+      valueOf('process_virtual_memory_max_bytes'),
+      valueOf('process_resident_memory_bytes'),
+    ])
+    expect(used).toBeGreaterThan(resident)
+    expect(most).toBeGreaterThanOrEqual(used)
+    expect(used % 4096).toBe(0)
+  })
 
   test('the snapshot duration histogram uses the same buckets as etcd', async () => {
     const buckets = await etcdMetrics().registry.metrics()
