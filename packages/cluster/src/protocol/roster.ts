@@ -32,7 +32,7 @@ export interface MemberStatus extends Peer, Omit<Progress, 'isStalled'> {
    * `isResponsive`, which takes an election timeout.
    */
   readonly isPrompt: boolean
-  /** True if the replication lag is small enough for promotion (Raft thesis, section 4.2.1). */
+  /** True if the leader reports that the member is ready for promotion (Raft thesis, section 4.2.1). */
   readonly isCaughtUp: boolean
   readonly isReceivingSnapshot: boolean
   /**
@@ -61,12 +61,12 @@ export function toRoster(
   findHistory: (id: NodeId) => History,
   { node, electionMs, stallMs, environment }: Settings,
 ): Roster {
-  const { membership, membershipIndex, lastIndex } = status
-  const own = { matchIndex: lastIndex, silentTicks: 0, snapshot: null }
+  const { membership, lastIndex } = status
+  const own = { matchIndex: lastIndex, silentTicks: 0, snapshot: null, isCaughtUp: true }
   const progress = new Map(status.peers.map((peer) => [peer.id, peer]))
   const nowMs = environment.now()
   return membership.peers.map(({ id, address }) => {
-    const { matchIndex, silentTicks, snapshot } = progress.get(id) ?? own
+    const { matchIndex, silentTicks, snapshot, isCaughtUp = false } = progress.get(id) ?? own
     const { sender, sinceMs = nowMs } = statements.get(id) ?? {}
     const history = findHistory(id)
     const ownSilentMs = silentTicks * node.tickMs
@@ -85,7 +85,7 @@ export function toRoster(
       silentMs,
       isResponsive,
       isPrompt: isResponsive && silentTicks <= MAX_MISSED_HEARTBEATS * node.heartbeatTicks,
-      isCaughtUp: matchIndex >= Math.max(membershipIndex, lastIndex - node.maxPromotionLag),
+      isCaughtUp,
       isReceivingSnapshot: snapshot !== null,
       stalledMs,
       zone: sender?.zone,

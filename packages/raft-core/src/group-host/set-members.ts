@@ -52,7 +52,7 @@ function retry(error: unknown): never {
   throw new RaftError('UNAVAILABLE', error.message)
 }
 
-/** Waits until the learners among `wanted` have the entries that the leader has now. */
+/** Waits until the learners among `wanted` have caught up, and have the entries that the leader has now. */
 async function awaitCatchUp<Group extends HostedGroup>(
   node: StartedNode,
   wanted: readonly NodeId[],
@@ -71,8 +71,10 @@ async function awaitCatchUp<Group extends HostedGroup>(
         `the move was cancelled, because the replica ${removed} was removed`,
       )
     const behind = peers.filter(
-      ({ id, part, matchIndex }) =>
-        wanted.includes(id) && part === 'learner' && matchIndex < lastIndex,
+      ({ id, part, matchIndex, isCaughtUp }) =>
+        wanted.includes(id) &&
+        part === 'learner' &&
+        (isCaughtUp === false || matchIndex < lastIndex),
     )
     if (behind.length === 0) return
     const silent = behind.find(({ active }) => !active)

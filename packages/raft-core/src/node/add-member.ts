@@ -11,13 +11,6 @@ import type { Waiting } from './requests.ts'
 import type { Ticker } from './ticker.ts'
 import type { Scheduler } from './scheduler.ts'
 
-/**
- * Limits the catch-up rounds in `trackCatchUp`, so that a learner on a slow link can still be
- * promoted. After this many rounds, the learner only has to be within `maxPromotionLag` entries of
- * the leader.
- */
-const MAX_ROUNDS = 10
-
 export interface Replacement {
   /** The member to remove. */
   readonly old: NodeId
@@ -129,15 +122,10 @@ async function changeAfterCatchUp(
 /**
  * Returns a function for polling a learner's progress. The function returns true once the learner
  * has caught up, and null before that. It throws if the learner stops responding.
- *
- * Progress is measured in rounds. A round ends when the learner has all entries that the leader had
- * when the round began. The learner has caught up when a round takes less than an election timeout.
- * Counting the missing entries would not be enough, because a few entries can contain gigabytes.
  */
 function trackCatchUp(id: NodeId, { raft, options, ticker }: NodeContext): () => true | null {
-  const { term } = raft
+  const { term, lastIndex } = raft
   const startTick = ticker.now
-  let round = { number: 1, startTick, target: raft.lastIndex }
   const unknown = (reason: string): RaftError =>
     new RaftError('OUTCOME_UNKNOWN', reason, { leader: raft.leader })
   return () => {
@@ -145,11 +133,8 @@ function trackCatchUp(id: NodeId, { raft, options, ticker }: NodeContext): () =>
       throw unknown(`leadership changed before ${id} had caught up`)
     const progress = raft.peers.find((peer) => peer.id === id)
     if (progress === undefined) throw unknown(`${id} is no longer a peer of the leader`)
-    if (progress.matchIndex >= round.target && raft.hasCaughtUp(id)) {
-      const isFast = ticker.now - round.startTick < options.electionTicks
-      if (isFast || round.number === MAX_ROUNDS) return true
-      round = { number: round.number + 1, startTick: ticker.now, target: raft.lastIndex }
-    }
+    // The index reveals a disk that stalled just before this call.
+    if (progress.isCaughtUp && progress.matchIndex >= lastIndex) return true
     // Count the learner's downtime only from the start of this call, so that each retry gets the
     // full timeout.
     if (Math.min(progress.silentTicks, ticker.now - startTick) < options.requestTimeoutTicks)

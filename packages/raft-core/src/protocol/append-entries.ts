@@ -1,6 +1,7 @@
 import { assert } from '../errors.ts'
 import type { AppendEntries, AppendEntriesReply } from '../messages.ts'
 import { type Entry, type NodeId, ORIGIN } from '../types.ts'
+import { advanceCatchUp } from './catch-up.ts'
 import { leaderCluster } from './cluster-id.ts'
 import { advanceCommitIndex, commitUpTo } from './commit.ts'
 import { ignore, send, sendWhenDurable } from './effects.ts'
@@ -67,6 +68,7 @@ function handleAccepted(raft: RaftState, peer: Progress, message: AppendEntriesR
   if (!grown) return
   peer.losses = null
   peer.stalledTicks = 0
+  advanceCatchUp(raft, peer)
   advanceCommitIndex(raft)
   extendTransfer(raft, peer)
   continueTransfer(raft)

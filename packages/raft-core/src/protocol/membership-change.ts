@@ -1,6 +1,6 @@
 import { encodeMembership } from '../codec/records.ts'
 import type { LogIndex, Membership, MembershipChange, NodeId } from '../types.ts'
-import { isRecentlyActive } from './check-quorum.ts'
+import { isWithinPromotionLag } from './catch-up.ts'
 import { hasCommittedInTerm } from './commit.ts'
 import { broadcastHeartbeat } from './heartbeat.ts'
 import { appendToLog } from './log-changes.ts'
@@ -10,7 +10,7 @@ import { refusesProposals } from './propose.ts'
 import { isVoter } from './quorum.ts'
 import { confirmReads } from './read-index.ts'
 import { becomeFollower } from './roles.ts'
-import { membership, progressOf, type RaftState } from './state.ts'
+import { membership, type RaftState } from './state.ts'
 import { startTransfer } from './transfer.ts'
 
 /** The outcome of a membership change: its log index, or why it was rejected. */
@@ -52,7 +52,7 @@ export function planMembership(
       refused: 'invalid',
       why: `the membership has changed: its index is ${memberships.currentIndex}, not ${expectedIndex}`,
     }
-  const next = applyChanges(membership(raft), changes, (id) => hasCaughtUp(raft, id))
+  const next = applyChanges(membership(raft), changes, (id) => isWithinPromotionLag(raft, id))
   return typeof next === 'string' ? { refused: 'invalid', why: next } : next
 }
 
@@ -113,15 +113,4 @@ function appendMembership(raft: RaftState, next: Membership): LogIndex {
   // Recheck pending reads, because removing voters may have reduced the quorum size.
   confirmReads(raft)
   return index
-}
-
-/**
- * Returns whether a learner is close enough to the leader to be promoted (thesis 4.2.1). The
- * learner must also have acknowledged at least one entry. Without that check, a learner with no
- * data would qualify whenever the log is shorter than `maxPromotionLag`.
- */
-export function hasCaughtUp(raft: RaftState, id: NodeId): boolean {
-  const peer = progressOf(raft, id)
-  if (peer === null || !isRecentlyActive(raft, peer) || peer.matchIndex === 0) return false
-  return peer.matchIndex + raft.options.maxPromotionLag >= raft.log.lastIndex
 }

@@ -76,6 +76,14 @@ export interface Progress {
    * a current member.
    */
   leavingTicks: number
+  /** The index that completes the current catch-up round (see catch-up.ts). */
+  catchUpIndex: LogIndex
+  /** The duration of that round so far. */
+  catchUpTicks: number
+  /** The follower counts as caught up until the round takes this long. 0 while it is catching up. */
+  catchUpLimitTicks: number
+  /** The number of consecutive catch-up rounds that took at least an election timeout. */
+  slowRounds: number
 }
 
 /** A peer's replication status, as tracked by the leader. */
@@ -109,6 +117,11 @@ export interface PeerStatus {
    * another cluster. New members must start with empty storage.
    */
   readonly foreign?: boolean
+  /**
+   * Whether the peer keeps up with the log, so that promoting it would not delay commits (thesis 4.2.1).
+   * Only custom `RaftNode` implementations can omit it.
+   */
+  readonly isCaughtUp?: boolean
 }
 
 export function createProgress(id: NodeId, nextIndex: LogIndex, maxInflight: number): Progress {
@@ -134,6 +147,10 @@ export function createProgress(id: NodeId, nextIndex: LogIndex, maxInflight: num
     aheadTicks: 0,
     steadyTicks: 0,
     leavingTicks: 0,
+    catchUpIndex: nextIndex - 1,
+    catchUpTicks: 0,
+    catchUpLimitTicks: 0,
+    slowRounds: 0,
   }
 }
 
@@ -185,7 +202,7 @@ function change(progress: Progress, state: ProgressState): void {
 export function statusOf(
   peer: Progress,
   membership: Membership,
-  { active, foreign }: { readonly active: boolean; readonly foreign: boolean },
+  { active, foreign, isCaughtUp }: Required<Pick<PeerStatus, 'active' | 'foreign' | 'isCaughtUp'>>,
 ): PeerStatus {
   return {
     id: peer.id,
@@ -198,6 +215,7 @@ export function statusOf(
     silentTicks: peer.silentTicks,
     active,
     foreign,
+    isCaughtUp,
   }
 }
 

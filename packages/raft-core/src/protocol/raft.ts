@@ -16,6 +16,7 @@ import type {
 } from '../types.ts'
 import { noteLoss } from './blocked-replication.ts'
 import { awaitInitialMember, isBootstrapBlocked, silentInitialMembers } from './bootstrap.ts'
+import { isCaughtUp, isWithinPromotionLag } from './catch-up.ts'
 import { isRecentlyActive } from './check-quorum.ts'
 import { advanceCommitIndex, sendCommitIndex } from './commit.ts'
 import { type Effects, finishWrite, isUnsaved, takeEffects, takeFinalWrite } from './effects.ts'
@@ -33,7 +34,6 @@ import { isLeaseGranted } from './lease.ts'
 import {
   changeMembership,
   continueChange,
-  hasCaughtUp,
   type MembershipOutcome,
   type MembershipRefusal,
   planMembership,
@@ -525,9 +525,9 @@ export class Raft {
     return this.#raft.peers.some((peer) => peer.fetching === id)
   }
 
-  /** Returns whether a learner has replicated enough of the log to be promoted to voter. */
+  /** Whether an explicit promotion would be accepted. To choose its moment, use `isCaughtUp` in `peers`. */
   hasCaughtUp(id: NodeId): boolean {
-    return hasCaughtUp(this.#raft, id)
+    return isWithinPromotionLag(this.#raft, id)
   }
 
   get peers(): readonly PeerStatus[] {
@@ -537,6 +537,7 @@ export class Raft {
       statusOf(peer, current, {
         active: isRecentlyActive(this.#raft, peer),
         foreign: foreignNodes.has(peer.id),
+        isCaughtUp: isCaughtUp(this.#raft, peer),
       }),
     )
   }

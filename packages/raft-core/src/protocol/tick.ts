@@ -1,5 +1,6 @@
 import { stepDownIfBlocked } from './blocked-replication.ts'
 import { tickBootstrap } from './bootstrap.ts'
+import { tickCatchUp } from './catch-up.ts'
 import { hasActiveQuorum } from './check-quorum.ts'
 import { tickPeer } from './heartbeat.ts'
 import { tickLeaderDown } from './leader-down.ts'
@@ -71,5 +72,8 @@ function tickLeader(raft: RaftState): void {
     raft.heartbeatElapsed = 0
     startLeaseRound(raft)
   }
-  for (const peer of raft.peers) tickPeer(raft, peer, isHeartbeatDue)
+  for (const peer of raft.peers) {
+    tickCatchUp(raft, peer)
+    tickPeer(raft, peer, isHeartbeatDue)
+  }
 }

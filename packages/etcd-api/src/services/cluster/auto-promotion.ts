@@ -51,9 +51,7 @@ export function promoteLearners(
 function findReadyLearner({ options: { node, stateMachine } }: ServiceContext): NodeId | undefined {
   return node
     .status()
-    .peers.filter(
-      ({ part, state, active }) => part === 'learner' && state === 'replicate' && active,
-    )
+    .peers.filter(({ part, active, isCaughtUp = active }) => part === 'learner' && isCaughtUp)
     .sort((a, b) => b.matchIndex - a.matchIndex)
     .find(({ id }) => isMarkedForPromotion(id) && stateMachine.member(id) !== null)?.id
 }
