@@ -106,8 +106,8 @@ export class LocalCluster implements AsyncDisposable {
   }
 
   /** Starts a new member, and resolves when it has caught up and is a voter. */
-  async addMember(id: string): Promise<void> {
-    await this.start(id)
+  async addMember(id: string, extra: object = {}): Promise<void> {
+    await this.start(id, extra)
     await this.retry(async () => {
       const leader = await this.findLeader()
       await this.request(leader.id, `PUT /members/${id}`, this.raftAddress(id))

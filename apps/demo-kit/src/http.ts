@@ -1,6 +1,7 @@
 /** A minimal HTTP router, in place of a web framework. */
 import { once } from 'node:events'
 import { createServer, type IncomingMessage, type ServerResponse } from 'node:http'
+import { Readable } from 'node:stream'
 import { KvError } from '@coracle/kv-state-machine'
 import { RaftError } from '@coracle/raft-core'
 import { HOST } from './config.ts'
@@ -17,8 +18,8 @@ interface RouteInput {
 }
 
 /**
- * Handlers keyed by route pattern, such as `PUT /kv/:name?ttl`. Bytes are sent unchanged, async
- * iterables as NDJSON, and other results as JSON.
+ * Handlers keyed by route pattern, such as `PUT /kv/:name?ttl`. Bytes and streams are sent unchanged,
+ * other async iterables as NDJSON, and other results as JSON.
  */
 export type Routes = Readonly<Record<string, (input: RouteInput) => object>>
 
@@ -92,6 +93,18 @@ function readBody(request: IncomingMessage): Promise<Buffer> {
 async function send(response: ServerResponse, result: object, signal: AbortSignal): Promise<void> {
   if (result instanceof Uint8Array) {
     response.writeHead(200, { 'content-type': 'application/octet-stream' }).end(result)
+  } else if (result instanceof Readable) {
+    // The header waits for the first chunk, so that an early error gets its status code.
+    response.setHeader('content-type', 'application/octet-stream')
+    try {
+      for await (const chunk of result)
+        if (!response.write(chunk)) await once(response, 'drain', { signal })
+    } catch (error) {
+      // A partial download must not look complete.
+      if (response.headersSent) response.destroy()
+      throw error
+    }
+    response.end()
   } else if (Symbol.asyncIterator in result) {
     response.writeHead(200, { 'content-type': 'application/x-ndjson' }).flushHeaders()
     for await (const item of result as AsyncIterable<object>)

@@ -1,5 +1,5 @@
 /** The default mode: prints commands to try, and restarts crashed members. */
-import { INITIAL_MEMBERS, type LocalCluster, supervise } from '@coracle/demo-kit'
+import { CURL, INITIAL_MEMBERS, KILL, type LocalCluster, supervise } from '@coracle/demo-kit'
 
 export async function runInteractive(cluster: LocalCluster): Promise<void> {
   const { id: leader } = await cluster.findLeader()
@@ -8,21 +8,24 @@ export async function runInteractive(cluster: LocalCluster): Promise<void> {
     console.log(`  ${id} listens on ${cluster.url(id)} (pid ${pid})`)
   console.log(`
 In another terminal, write through one follower and read from the other:
-  curl -X PUT ${first}/kv/greeting -d hello
-  curl ${second}/kv/greeting
+  ${CURL} -X PUT ${first}/kv/greeting -d hello
+  ${CURL} ${second}/kv/greeting
 
 Compare and swap, write a key that expires in 10 seconds, and list all keys:
-  curl -X PUT '${first}/kv/greeting?expect=hello' -d hi
-  curl -X PUT '${first}/kv/session?ttl=10' -d active
-  curl ${second}/kv
+  ${CURL} -X PUT '${first}/kv/greeting?expect=hello' -d hi
+  ${CURL} -X PUT '${first}/kv/session?ttl=10' -d active
+  ${CURL} ${second}/kv
 
 Crash the leader, and read again:
-  kill -9 ${cluster.processes.get(leader)?.pid}
-  curl ${first}/kv/greeting
-  curl ${first}/status
+  ${KILL} ${cluster.processes.get(leader)?.pid}
+  ${CURL} ${first}/kv/greeting
+  ${CURL} ${first}/status
+
+Save a backup, from which a later run can start with --restore kv.backup:
+  ${CURL} -f -o kv.backup ${second}/backup
 
 Watch for changes:
-  curl -N ${second}/watch
+  ${CURL} -N ${second}/watch
 
 Press Ctrl-C to stop the cluster and delete its data.`)
   await Promise.all(INITIAL_MEMBERS.map((id) => supervise(cluster, id)))

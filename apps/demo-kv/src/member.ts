@@ -1,4 +1,6 @@
 /** One member of the cluster: a Raft node with a key-value store, behind an HTTP API. */
+import { createReadStream } from 'node:fs'
+import { Readable } from 'node:stream'
 import {
   adminRoutes,
   HOST,
@@ -10,13 +12,23 @@ import {
   STORAGES,
   TRANSPORTS,
 } from '@coracle/demo-kit'
-import { kvStateMachine, startKvStore } from '@coracle/kv-state-machine'
+import { kvStateMachine, restoreKvStore, startKvStore } from '@coracle/kv-state-machine'
 import { bootstrapMembership } from '@coracle/raft-core'
 
-const config = JSON.parse(process.argv[2] ?? '') as MemberConfig
+const config = JSON.parse(process.argv[2] ?? '') as MemberConfig & {
+  readonly restoreFrom?: string
+  readonly isRestored?: boolean
+}
 const { id, peers } = config
 const listen = { host: HOST, port: config.raftPort }
-const isInitialMember = peers.some((peer) => peer.id === id)
+const isInitialMember = !config.isRestored && peers.some((peer) => peer.id === id)
+
+// One member restores the backup as a new cluster. The others start empty, and are added to it.
+if (config.restoreFrom !== undefined) {
+  await using empty = STORAGES[config.storage](config.directory)
+  const address = `${listen.host}:${listen.port}`
+  await restoreKvStore(empty, createReadStream(config.restoreFrom), { id, address })
+}
 
 // These resources are closed in reverse order at the end of the program.
 await using storage = STORAGES[config.storage](config.directory)
@@ -65,6 +77,8 @@ await using _ = await serve(config.httpPort, {
     for await (const { type, pair } of kv.watch({ prefix }, { signal }))
       yield { type, key: pair.keyText, value: pair.text, revision: pair.modRevision }
   },
+
+  'GET /backup': ({ signal }) => Readable.from(kv.backup({ signal })),
 
   ...adminRoutes(kv.node),
 })

@@ -1,12 +1,16 @@
 /** The scripted mode. It fails unless every member ends up with every acknowledged write. */
 import { deepStrictEqual } from 'node:assert'
+import { rm, writeFile } from 'node:fs/promises'
+import { join } from 'node:path'
 import { INITIAL_MEMBERS, isDurable, type LocalCluster } from '@coracle/demo-kit'
+import { restoreCluster } from './restore.ts'
 
 /** Enough writes to trigger two snapshots, forcing a lagging member to catch up from a snapshot. */
 const WRITES = 120
 
 export async function runScripted(cluster: LocalCluster): Promise<void> {
-  const acknowledged: Record<string, string> = {}
+  const initial = await cluster.retry(() => cluster.request('n1', 'GET /kv'))
+  const acknowledged = JSON.parse(initial) as Record<string, string>
   const put = async (id: string, key: string, value: string): Promise<void> => {
     await cluster.retry(() => cluster.request(id, `PUT /kv/${key}`, value))
     acknowledged[key] = value
@@ -54,7 +58,24 @@ export async function runScripted(cluster: LocalCluster): Promise<void> {
   await put('n4', 'farewell', 'goodbye')
   await verify()
 
+  console.log('\n6. Take a backup, destroy the cluster, and restore it onto three empty members')
+  const backup = join(cluster.directory, 'kv.backup')
+  await cluster.retry(() => download(`${cluster.url('n4')}/backup`, backup))
+  for (const id of [...INITIAL_MEMBERS, 'n4', 'n5']) {
+    await cluster.kill(id)
+    await rm(join(cluster.directory, id), { recursive: true, force: true })
+  }
+  await restoreCluster(cluster, backup)
+  await verify()
+
   console.log('\nNo acknowledged write was lost.')
+}
+
+async function download(url: string, path: string): Promise<void> {
+  const response = await fetch(url)
+  if (!response.ok || response.body === null)
+    throw new Error(`${url} failed: ${await response.text()}`)
+  await writeFile(path, response.body)
 }
 
 async function addMember(cluster: LocalCluster, id: string): Promise<void> {

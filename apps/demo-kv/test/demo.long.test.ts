@@ -1,11 +1,13 @@
 import { once } from 'node:events'
+import { mkdtemp, rm, writeFile } from 'node:fs/promises'
 import { get, type IncomingMessage } from 'node:http'
 import { createServer } from 'node:net'
+import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { MAX_MEMBERS, STORAGES, TRANSPORTS } from '@coracle/demo-kit'
 import { type Program, startProgram } from '@coracle/tooling-processes/program'
 import { freePortRange } from '@coracle/tooling-test-support'
-import { expect, test } from 'vitest'
+import { expect, onTestFinished, test } from 'vitest'
 
 function startDemo(...args: readonly string[]): Program {
   return startProgram(process.execPath, [join(import.meta.dirname, '../dist/main.js'), ...args])
@@ -41,6 +43,7 @@ test.each(
       /\n4\. .*voters are (n\d, ){3}n\d\n.*\n5\. .*voters are (n\d, ){2}n\d\n/s,
     )
     expect(stdout).toContain('every acknowledged write (122)')
+    expect(stdout).toMatch(/\n6\. .*n1, n2, n3 have every acknowledged write \(122\)/s)
   },
 )
 
@@ -57,6 +60,21 @@ test('the interactive mode serves the API, survives a leader crash, and exits on
   await expect.poll(() => request('GET /kv')).toBe('200 {"a/ä":"2"}')
   await demo.printed('restarted')
   expect(await request('DELETE /kv/a/ä')).toContain('"deleted":1')
+  demo.child.kill('SIGINT')
+  expect(await demo.ended).toMatchObject({ code: 0, stderr: '' })
+})
+
+test('--restore starts from the backup of an earlier run', async () => {
+  const directory = await mkdtemp(join(tmpdir(), 'coracle-demo-backup-'))
+  onTestFinished(() => rm(directory, { recursive: true }))
+  const path = join(directory, 'kv.backup')
+  const first = await startInteractive()
+  await first.request('PUT /kv/a', '1')
+  await writeFile(path, (await fetch(`${first.follower}/backup`)).body!)
+  first.demo.child.kill('SIGINT')
+  await first.demo.ended
+  const { demo, request } = await startInteractive('--storage=file', `--restore=${path}`)
+  expect(await request('GET /kv')).toBe('200 {"a":"1"}')
   demo.child.kill('SIGINT')
   expect(await demo.ended).toMatchObject({ code: 0, stderr: '' })
 })

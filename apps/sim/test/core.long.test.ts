@@ -3,7 +3,12 @@ import { SCENARIOS } from '../src/core/scenarios.ts'
 import { simulateCore } from '../src/core/simulate.ts'
 
 test('the core packages survive every configuration mistake, and serve clients under faults', async () => {
-  const left = new Set<unknown>([...Object.keys(SCENARIOS), 'clients', 'different lists'])
+  const left = new Set<unknown>([
+    ...Object.keys(SCENARIOS),
+    'clients',
+    'different lists',
+    'backups',
+  ])
   for (let seed = 1; left.size > 0; seed++) {
     const { violation, plan } = await simulateCore({ seed, traceLines: 0 })
     expect(violation, `pnpm sim --machine core --seed ${seed}`).toBeNull()

@@ -12,7 +12,7 @@ export type { KvStateMachineOptions } from './machine/contract.ts'
 export type { AutoCompaction } from './maintenance/compaction-policy.ts'
 
 // Reading and writing
-export type { KvStore, StartedKvStore, ClusteredKvStore } from './store/contract.ts'
+export type { KvStore, StartedKvStore, RunningKvStore, ClusteredKvStore } from './store/contract.ts'
 export type { KvBytes, KvKeys, KvPair, KvRangeOptions, KvRange } from './store/contract.ts'
 export type { KvTxn, KvCondition, KvOperation, KvTxnOutcome } from './store/contract.ts'
 export { KvError } from './store/kv-error.ts'
@@ -32,6 +32,7 @@ export {
 export type * from './engine/files/disk-health.ts'
 
 // Recovering data
+export { restoreKvStore } from './recovery/restore-store.ts'
 export { bumpRevision, type BumpRevisionOptions } from './recovery/bump-revision.ts'
 export {
   salvageKvState,

@@ -20,6 +20,8 @@ export { START_OPTIONS } from './node/node.ts'
 export { Watchers } from './node/watchers.ts'
 
 // Inspecting and recovering the data of a stopped node
+export { findBackupKind, wrongBackupError } from './node/backup/backup-kind.ts'
+export { importSnapshot } from './node/bootstrap-from-state.ts'
 export { commitFirstCommands } from './node/first-commands.ts'
 export { inspectState } from './node/inspect-state.ts'
 export {

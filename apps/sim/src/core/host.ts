@@ -2,9 +2,8 @@ import {
   durableKvStateMachine,
   type KvStateMachine,
   kvStateMachine,
-  type KvStore,
   type KvStoreOptions,
-  type StartedKvStore,
+  type RunningKvStore,
   startKvStore,
 } from '@coracle/kv-state-machine'
 import { describeEvent, type NodeId, type Peer } from '@coracle/raft-core'
@@ -24,11 +23,11 @@ export type Configuration = Partial<
   readonly isInMemory?: boolean
   /** Called at each start, before the state machine applies any command. */
   readonly onCreate?: (stateMachine: KvStateMachine) => void
-  readonly onStart?: (process: Process, kv: StartedKvStore, stateMachine: KvStateMachine) => void
+  readonly onStart?: (process: Process, kv: RunningKvStore, stateMachine: KvStateMachine) => void
 }
 
 /** A machine that runs `startKvStore`. */
-export class Host extends SimulatedHost<KvStore, World> {
+export class Host extends SimulatedHost<RunningKvStore, World> {
   readonly id: NodeId
   /** The state machine of the latest start. */
   stateMachine: KvStateMachine | null = null
@@ -43,7 +42,7 @@ export class Host extends SimulatedHost<KvStore, World> {
   }
 
   /** The running store, or null. */
-  get kv(): KvStore | null {
+  get kv(): RunningKvStore | null {
     return this.running
   }
 
@@ -72,7 +71,7 @@ export class Host extends SimulatedHost<KvStore, World> {
   }
 
   /** Starts a new process. Rejects if `startKvStore` does. */
-  start(configuration: Configuration): Promise<KvStore> {
+  start(configuration: Configuration): Promise<RunningKvStore> {
     this.#configuration = configuration
     return new Promise((resolve, reject) => {
       this.launch({
@@ -93,7 +92,7 @@ export class Host extends SimulatedHost<KvStore, World> {
   async #startStore(
     process: Process,
     { storesOwner, isInMemory, onCreate, onStart, ...configuration }: Configuration,
-  ): Promise<KvStore> {
+  ): Promise<RunningKvStore> {
     const { world } = this
     const stateMachine =
       configuration.stateMachine ??

@@ -227,6 +227,6 @@ async function addMembers(deployment: Deployment, a: Host, others: readonly Host
   for (const host of others) host.resume()
 }
 
-function leads({ kv }: Host): boolean {
+export function leads({ kv }: Host): boolean {
   return kv?.node.status().role === 'leader'
 }

@@ -1,5 +1,6 @@
 import { World } from '../operator/world.ts'
 import type { Report } from '../report.ts'
+import { runBackups } from './backups.ts'
 import { runClients } from './client-scenario.ts'
 import { Deployment } from './deployment.ts'
 import { runDifferentLists } from './different-lists.ts'
@@ -10,6 +11,8 @@ const MAX_RUN_TIMEOUTS = 1_000
 const CLIENTS_EVERY = 10
 /** The seeds that end in this digit start the initial members with different lists. */
 const DIFFERENT_LISTS_DIGIT = 5
+/** The seeds that end in this digit back up the cluster, and restore it. */
+const BACKUPS_DIGIT = 7
 /** A lease lasts at least a second, which would take many ticks with the usual election timeout. */
 const CLIENT_SETTINGS = { tickMs: 50, electionMs: 500, maxMessageBytes: 2 ** 20 }
 
@@ -35,6 +38,8 @@ function pickScenario(world: World, seed: number): readonly [string, () => Promi
   if (seed % CLIENTS_EVERY === 0) return ['clients', () => runClients(new Deployment(world))]
   if (seed % 10 === DIFFERENT_LISTS_DIGIT)
     return ['different lists', () => runDifferentLists(world)]
+  if (seed % 10 === BACKUPS_DIGIT)
+    return ['backups', () => operate(new Deployment(world), runBackups)]
   const [name, mistake] = world.random.pick(Object.entries(SCENARIOS))
   return [name, () => operate(new Deployment(world), mistake)]
 }

@@ -5,6 +5,7 @@
  */
 import { createHash } from 'node:crypto'
 import type { ClusterId, LogIndex, Term } from '@coracle/raft-core'
+import { wrongBackupError } from '@coracle/raft-core/internal'
 import { count, name, record } from '../shape.ts'
 import { findFormat, findStateKind, type StateKind, wrongKind } from './backup-kinds.ts'
 import { type BackupSource, unpackBackup } from './backup-source.ts'
@@ -98,7 +99,7 @@ export class BackupReader implements AsyncDisposable {
     if (!(await this.#fill())) throw new RangeError('the backup is empty')
     const format = findFormat(this.#buffered)
     if (format === undefined) throw new RangeError('this is not a backup of a member')
-    if (format !== 'member') throw wrongKind('keys')
+    if (format !== 'member') throw wrongBackupError(format)
     if (new TextDecoder().decode(await this.#take(SIGNATURE.length)) !== SIGNATURE)
       throw new RangeError('the backup is corrupt, or was written by a newer release')
   }

@@ -2,10 +2,9 @@
  * Detects the file format and state machine type from magic bytes. The backup header does not
  * record the type.
  */
+import { findBackupKind } from '@coracle/raft-core/internal'
 
 export type Packing = 'gzip' | 'zip' | 'zstd' | 'xz' | 'bzip2' | 'tar'
-/** Backup format: `member.backup()` output, an etcd snapshot or a legacy server snapshot. */
-export type Format = 'member' | 'etcd' | 'earlier'
 export type StateKind = 'keys' | 'replica'
 
 interface Signature<Name> {
@@ -27,12 +26,6 @@ const PACKINGS: readonly Signature<Packing>[] = [
   { name: 'tar', at: 257, magic: toHex('ustar') },
 ]
 
-const FORMATS: readonly Signature<Format>[] = [
-  { name: 'member', at: 0, magic: toHex('coracle cluster backup ') },
-  { name: 'etcd', at: 16, magic: 'edda0ced' },
-  { name: 'earlier', at: 0, magic: toHex('coracle snapshot\n') },
-]
-
 const STATES: readonly Signature<StateKind>[] = [
   { name: 'keys', at: 0, magic: toHex('CKVS') },
   // A replica snapshot is a CBOR map whose first key is `format`.
@@ -51,9 +44,7 @@ export function findPacking(head: Uint8Array): Packing | undefined {
 }
 
 /** @internal */
-export function findFormat(head: Uint8Array): Format | undefined {
-  return find(FORMATS, head)
-}
+export const findFormat: typeof findBackupKind = findBackupKind
 
 export function findStateKind(firstChunk: Uint8Array): StateKind | 'other' {
   return find(STATES, firstChunk) ?? 'other'

@@ -19,7 +19,7 @@ import {
 import {
   checkBumps,
   commitFirstCommands,
-  INCOMPLETE_COPY,
+  importSnapshot,
   isFileOfVolume,
   raise,
 } from '@coracle/raft-core/internal'
@@ -92,7 +92,7 @@ export async function readBackup(
     if (stateMachine !== undefined && 'persist' in stateMachine) {
       const { signal } = new AbortController()
       await stateMachine.loadSnapshot({ signal })
-      await stateMachine.writeSnapshot(toSnapshotMeta(info, 'reader'), reader.readSnapshot())
+      await stateMachine.writeSnapshot(toSnapshotMeta(info), reader.readSnapshot())
       await stateMachine.adopt({ signal })
     } else await stateMachine?.restore(reader.readSnapshot())
   } finally {
@@ -139,34 +139,31 @@ export async function restoreSnapshot(
   checkOptional(options, { firstCommands: 'function' })
   const { environment = systemEnvironment(), bumpTerm, firstCommands } = options
   checkBumps({ bumpTerm })
-  // Use an index of at least 2, because log entries 1 and 2 are reserved for the initial membership
-  // and the cluster ID.
-  const position = { term: raise(last.term, bumpTerm, environment), index: Math.max(last.index, 2) }
+  const position = { term: raise(last.term, bumpTerm, environment), index: last.index }
   await withData(options, async ({ isEmpty, storage }) => {
     if (!isEmpty) throw notEmpty()
-    const cluster = 1 + Math.floor(environment.random() * (Number.MAX_SAFE_INTEGER - 1))
-    const owner = { node: drawId(environment), cluster }
-    const meta = toSnapshotMeta(position, owner.node)
-    // The restore is atomic: the storage is considered empty until the snapshot is fully written.
-    await storage.append({ reset: null, entries: [], hardState: null, owner })
-    await storage.writeSnapshot(meta, chunks)
-    // A member must not start until the first commands are committed.
-    const commitIndex = firstCommands ? INCOMPLETE_COPY : position.index
-    const hardState = { term: position.term, votedFor: null, commitIndex }
-    await storage.append({ reset: position, entries: [], hardState })
-    if (!firstCommands) return
-    const data = {
-      storage,
-      snapshot: meta,
-      last: position,
-      stateMachine: undefined,
-      appliedIndex: 0,
-    }
-    await commitFirstCommands(firstCommands, data, { hardState, owner }).catch((cause: Error) => {
-      const advice = 'delete the restored data, and check that the backup belongs to this service'
-      throw new Error(`the restore is incomplete (${cause.message}): ${advice}`, { cause })
+    await importSnapshot(storage, chunks, {
+      // At startup, an empty address indicates a new cluster, so the member waits for its seed peers.
+      peer: { id: drawId(environment), address: NO_ADDRESS },
+      position,
+      environment,
+      firstCommands: firstCommands && withAdvice(firstCommands),
+      staysEmptyOnFailure: true,
     })
   })
+}
+
+function withAdvice(firstCommands: FirstCommands): FirstCommands {
+  return async (data) => {
+    try {
+      return await firstCommands(data)
+    } catch (cause) {
+      const advice = 'delete the restored data, and check that the backup belongs to this service'
+      throw new Error(`the restore is incomplete (${(cause as Error).message}): ${advice}`, {
+        cause,
+      })
+    }
+  }
 }
 
 /**
@@ -292,11 +289,8 @@ function notEmpty(): RaftError {
   )
 }
 
-/**
- * Builds snapshot metadata for a single-member cluster. The member's address is left empty. At
- * startup, an empty address indicates a new cluster, so the member waits for its seed peers.
- */
-function toSnapshotMeta({ term, index }: Position, id: string): SnapshotMeta {
-  const membership = bootstrapMembership([{ id, address: NO_ADDRESS }])
+/** Builds the metadata for a state machine that only reads a backup. */
+function toSnapshotMeta({ term, index }: Position): SnapshotMeta {
+  const membership = bootstrapMembership([{ id: 'reader', address: NO_ADDRESS }])
   return { position: { term, index }, membership, membershipIndex: index }
 }

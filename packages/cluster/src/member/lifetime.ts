@@ -34,17 +34,6 @@ export class Lifetime {
     return resource
   }
 
-  /** Like `own`, but returns a handle for disposing the resource before shutdown. */
-  lend(resource: AsyncDisposable): AsyncDisposable {
-    this.own(resource)
-    return {
-      [Symbol.asyncDispose]: async () => {
-        const at = this.#resources.indexOf(resource)
-        if (at >= 0) await this.#resources.splice(at, 1)[0]?.[Symbol.asyncDispose]()
-      },
-    }
-  }
-
   /** Runs a background task. A failure stops the member. */
   spawn(work: Promise<unknown>): void {
     work.catch((error: Error) => this.end(error))

@@ -140,13 +140,12 @@ async function start<Result>(
   }
 
   const closing = new AbortController()
-  const snapshots = 'persist' in stateMachine ? stateMachine : data.storage
   return {
     node,
     ...shutdownOperations(node, supervisor, context, closing),
     health: () => monitor.health(),
     fetchHealth: (waiting = {}) => monitor.fetchHealth(waiting),
-    backup: (how = {}) => streamBackup(node, snapshots, context, how),
+    backup: (how = {}) => streamBackup(node, context, how),
     lead: leadOperation(node, context, closing.signal),
     defragment: async () => await files?.defragment(),
   }

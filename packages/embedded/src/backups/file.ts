@@ -20,6 +20,7 @@ import {
   type KvStateMachine,
   kvStateMachine,
 } from '@coracle/kv-state-machine'
+import { wrongBackupError } from '@coracle/raft-core/internal'
 import { readFully } from '@coracle/storage-file'
 
 /**
@@ -58,6 +59,8 @@ export async function openBackupFile(file: EtcdDatabaseFile): Promise<BackupFile
       return openEtcdSnapshot(file)
     case 'earlier':
       return openEarlierSnapshot(file, head)
+    case 'node':
+      throw wrongBackupError('node')
     case undefined:
       throw new RangeError('this is not a snapshot, and not a backup of a member')
   }

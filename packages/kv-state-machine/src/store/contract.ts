@@ -3,6 +3,8 @@ import type {
   Closable,
   Environment,
   RaftNode,
+  ReadOptions,
+  RunningNode,
   StartedNode,
   StartOptions,
   Waiting,
@@ -136,6 +138,13 @@ export interface KvStore extends Closable {
 }
 
 /** The store that `startKvStore` returns. */
+export interface RunningKvStore extends StartedKvStore {
+  readonly node: RunningNode<KvResult>
+  /** Streams a backup for {@link restoreKvStore}, with the guarantees and errors of `node.backup`. */
+  backup(options?: ReadOptions): AsyncIterable<Uint8Array>
+}
+
+/** A store with batched watches, mirrors and self-renewing leases. */
 export interface StartedKvStore extends KvStore {
   /**
    * Like `watch`, but yields batches of complete revisions, so that a watch can be resumed at a

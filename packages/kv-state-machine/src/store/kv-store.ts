@@ -26,7 +26,7 @@ import type {
   ClusteredKvStore,
   ClusteredKvStoreOptions,
   KvClusterMember,
-  StartedKvStore,
+  RunningKvStore,
   KvStoreOptions,
 } from './contract.ts'
 import { createStore, type StoreParts } from './store-api.ts'
@@ -67,10 +67,10 @@ export function startKvStore<Member extends KvClusterMember>(
  * await using kv = await startKvStore({ id, membership, storage, transport, stateMachine })
  * await kv.put('greeting', 'hello')
  */
-export function startKvStore(options: KvStoreOptions): Promise<StartedKvStore>
+export function startKvStore(options: KvStoreOptions): Promise<RunningKvStore>
 export async function startKvStore(
   options: KvStoreOptions | ClusteredKvStoreOptions<KvClusterMember>,
-): Promise<StartedKvStore | ClusteredKvStore<KvClusterMember>> {
+): Promise<RunningKvStore | ClusteredKvStore<KvClusterMember>> {
   checkObject('options', options)
   return await (isClustered(options) ? startOnMember(options) : startOnNode(options))
 }
@@ -83,7 +83,7 @@ function isClustered(
   return typeof cluster === 'function' || (cluster !== undefined && storage === undefined)
 }
 
-async function startOnNode(options: KvStoreOptions): Promise<StartedKvStore> {
+async function startOnNode(options: KvStoreOptions): Promise<RunningKvStore> {
   checkOptional(options, { onWarning: 'function' })
   const names = [...START_OPTIONS, ...STORE_OPTIONS]
   const warn = options.onWarning ? warnOnRejection('onWarning', options.onWarning) : emitWarning
@@ -112,7 +112,7 @@ async function startOnNode(options: KvStoreOptions): Promise<StartedKvStore> {
   warnOfReusedRevisions(node, parts.stateMachine, guardCallback(warn, warnOfFailure('onWarning')))
   const unloading = options.transport.raftGroup?.unloading
   const store = { ...parts, ...timingOf(resolved), node, maxPendingWrites, unloading }
-  return { node, ...createStore(store, node) }
+  return { node, backup: (how) => node.backup(how), ...createStore(store, node) }
 }
 
 async function startOnMember<Member extends KvClusterMember>(

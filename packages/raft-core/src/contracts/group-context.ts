@@ -1,7 +1,6 @@
 /** The internal contract between a node and the shared transport that carries its group. */
 import type { RaftError } from '../errors.ts'
 import type { ClusterId, LogIndex, Membership, NodeId, Term } from '../types.ts'
-import type { StoredSnapshot } from './storage.ts'
 
 /** @internal */
 export interface GroupContext {
@@ -68,7 +67,7 @@ export interface GroupMember {
   seekLeader(): void
   stopTimers(): void
   startTimers(): void
-  readSnapshot(): Promise<StoredSnapshot | null>
+  backup(options: { readonly signal: AbortSignal }): AsyncIterable<Uint8Array>
   /** Rejects all later requests, and begins to close the node without a leadership transfer. */
   close(): Promise<void>
   /** Stops the node immediately, so that its `stopped` and its watches report `cause`. */

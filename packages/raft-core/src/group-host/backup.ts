@@ -1,10 +1,7 @@
 /** Backup and restore. */
 import { RaftError } from '../errors.ts'
 import { formatReplicaId } from '../shared-transport/replica-id.ts'
-import { importSnapshot } from '../node/bootstrap-from-state.ts'
-import { untilAborted, watchFailure } from '../node/snapshots/snapshot-stream.ts'
-import { RECOVERY_TERM_STEP } from '../protocol/removal.ts'
-import { decodeBackup, encodeBackup } from './backup-format.ts'
+import { importBackup } from '../node/backup/restore.ts'
 import type { HostedGroup, RestoreGroupOptions } from './contract.ts'
 import { checkUnused } from './create.ts'
 import { drawIdentity } from './identity.ts'
@@ -18,17 +15,10 @@ export async function* backUpGroup<Group extends HostedGroup>(
   operation: Operation<Group>,
 ): AsyncGenerator<Uint8Array> {
   const { replicas, name, signal } = operation
-  const { node } = await runningGroup(operation)
-  await node.read({ signal })
-  for (;;) {
-    const { position } = await node.snapshot({ signal })
-    const snapshot = await replicas.get(name)?.member?.readSnapshot()
-    if (!snapshot) throw new RaftError('STOPPED', 'the replica has stopped')
-    if (snapshot.meta.position.index >= position.index)
-      return yield* untilAborted(encodeBackup(snapshot.meta.position, snapshot.chunks), signal)
-    // A sync point has discarded the snapshot in the meantime.
-    await snapshot.chunks[Symbol.asyncIterator]().return?.()
-  }
+  await runningGroup(operation)
+  const member = replicas.get(name)?.member
+  if (!member) throw new RaftError('STOPPED', 'the replica has stopped')
+  yield* member.backup({ signal })
 }
 
 export async function restoreGroup<Group extends HostedGroup>(
@@ -36,12 +26,11 @@ export async function restoreGroup<Group extends HostedGroup>(
   backup: AsyncIterable<Uint8Array>,
   { firstCommands }: RestoreGroupOptions,
 ): Promise<Group> {
-  const input = watchFailure(backup, operation.signal)
-  await importBackup(operation, input.chunks, firstCommands).finally(input.close)
+  await importReplica(operation, backup, firstCommands)
   return await afterEffect('it was restored', runningGroup(operation))
 }
 
-async function importBackup<Group extends HostedGroup>(
+async function importReplica<Group extends HostedGroup>(
   { context, replicas, name, signal }: Operation<Group>,
   backup: AsyncIterable<Uint8Array>,
   firstCommands: RestoreGroupOptions['firstCommands'],
@@ -62,15 +51,12 @@ async function importBackup<Group extends HostedGroup>(
     try {
       await using storage = context.disk.group(name, { createIfMissing: false })
       await storage.load()
-      await decodeBackup(backup, ({ term, index }, chunks) =>
-        importSnapshot(storage, chunks, {
-          peer: { ...context.self(), id: replica.id },
-          // A term that serves as a fencing token must not repeat.
-          position: { term: term + RECOVERY_TERM_STEP, index },
-          environment: context.shared.environment,
-          firstCommands,
-        }),
-      )
+      await importBackup(storage, backup, {
+        peer: { ...context.self(), id: replica.id },
+        environment: context.shared.environment,
+        firstCommands,
+        signal,
+      })
     } catch (error) {
       await replica.discard(asRemoved(replica.record))
       throw error

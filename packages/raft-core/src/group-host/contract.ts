@@ -224,7 +224,8 @@ export interface GroupHost<Group extends HostedGroup> extends AsyncDisposable, C
   backup(name: string, options?: Waiting): AsyncIterable<Uint8Array>
 
   /**
-   * Creates a group from a backup, with this process as its only member. Add the others with `move`.
+   * Creates a group from the backup of a group or a node, with this process as its only member. Add the
+   * others with `move`.
    * Rejects with `WRONG_STORAGE` if the group exists, so delete it first, with `UNAVAILABLE` unless all
    * processes in `peers` respond, and with a RangeError if the backup is corrupt. `backup` is always closed.
    */

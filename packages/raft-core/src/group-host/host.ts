@@ -14,7 +14,7 @@ import { checkGroupName } from '../shared-transport/records.ts'
 import { processOf } from '../shared-transport/replica-id.ts'
 import { share } from '../shared-transport/shared-transport.ts'
 import { checkWaiting } from '../node/arguments.ts'
-import { closeIterator, prefetchFirst } from '../node/snapshots/snapshot-stream.ts'
+import { withBackup } from '../node/backup/restore.ts'
 import type { Waiting } from '../node/requests.ts'
 import type { NodeId } from '../types.ts'
 import { AbortScope, unlessAborted } from '../waiting.ts'
@@ -321,17 +321,14 @@ export async function startGroupHost<Group extends HostedGroup>(
         throw withGroup(name, error)
       }
     },
-    async restore(name, backup, how = {}) {
-      if (!(Symbol.asyncIterator in Object(backup)))
-        throw wrongType('backup', 'an async iterable', backup)
-      // A stream that fails before it is read, such as that of a missing file, would crash the process.
-      const chunks = prefetchFirst(backup)
-      return await run(name, how, (operation) => {
-        checkNames(how, ['firstCommands', 'signal'])
-        checkOptional(how, { firstCommands: 'function' })
-        return load(operation, () => restoreGroup(operation, chunks, how))
-      }).finally(() => closeIterator(chunks))
-    },
+    restore: (name, backup, how = {}) =>
+      withBackup(backup, (chunks) =>
+        run(name, how, (operation) => {
+          checkNames(how, ['firstCommands', 'signal'])
+          checkOptional(how, { firstCommands: 'function' })
+          return load(operation, () => restoreGroup(operation, chunks, how))
+        }),
+      ),
     recover: (name, how = {}) =>
       run(name, how, (operation) => {
         checkNames(how, ['firstCommands', 'openState', 'signal'])

@@ -60,7 +60,7 @@ export async function bootstrapFromState(
 
   // The log starts after the snapshot, so no member can catch up without it. A state that was
   // replicated before still contains its `durableIndex`, which the new log must not precede.
-  const position = { term: 1, index: Math.max(CLUSTER_ID_INDEX, durableIndex) }
+  const position = { term: 1, index: durableIndex }
   try {
     const measuredChunks = measured(untilAborted(chunks, signal), { bytes: 0 })
     await importSnapshot(storage, measuredChunks, { peer, position, environment })
@@ -72,23 +72,36 @@ export async function bootstrapFromState(
   }
 }
 
-interface Import {
+export interface Import {
   readonly peer: Peer
   readonly position: Position
   readonly environment: Environment
   readonly firstCommands?: FirstCommands | undefined
+  /** Leaves the storage empty, instead of incomplete, if the snapshot is not written. Default false. */
+  readonly staysEmptyOnFailure?: boolean
 }
 
-/** Starts a new cluster's log after a snapshot. The storage is marked as incomplete until the last write. */
+/**
+ * Starts a new cluster's log after a snapshot. The storage is marked as incomplete until the last write.
+ *
+ * @internal
+ */
 export async function importSnapshot(
   storage: Storage,
   chunks: AsyncIterable<Uint8Array>,
-  { peer, position, environment, firstCommands }: Import,
+  { peer, position: { term, index }, environment, firstCommands, staysEmptyOnFailure }: Import,
 ): Promise<void> {
+  // The first entries are reserved for the initial membership and the cluster id.
+  const position = { term, index: Math.max(CLUSTER_ID_INDEX, index) }
   const owner = { node: peer.id, cluster: drawClusterId(() => environment.random()) }
-  const hardState = { term: position.term, votedFor: null, commitIndex: position.index }
+  const hardState = { term, votedFor: null, commitIndex: position.index }
   const incomplete = { ...hardState, commitIndex: INCOMPLETE_COPY }
-  await storage.append({ reset: null, entries: [], hardState: incomplete, owner })
+  await storage.append({
+    reset: null,
+    entries: [],
+    hardState: staysEmptyOnFailure ? null : incomplete,
+    owner,
+  })
   const membership = bootstrapMembership([peer])
   const snapshot = { position, membership, membershipIndex: position.index }
   await storage.writeSnapshot(snapshot, chunks)
@@ -102,13 +115,13 @@ export async function importSnapshot(
   await commitFirstCommands(firstCommands, data, { hardState, owner })
 }
 
-async function checkEmpty(storage: Storage): Promise<void> {
+export async function checkEmpty(storage: Storage): Promise<void> {
   const stored = await storage.load()
   checkComplete(stored, 'the storage')
   if (stored.hardState.term === 0 && stored.lastIndex === 0 && stored.snapshot === null) return
   throw new RaftError(
     'WRONG_STORAGE',
-    'the storage already belongs to a cluster, and was not modified: import only once, into an empty storage',
+    'the storage already belongs to a cluster, and was not modified: import or restore only once, into an empty storage',
   )
 }
 

@@ -1,5 +1,5 @@
 /** Request options and result types for node methods. */
-import type { LogIndex, Term } from '../types.ts'
+import type { LogIndex, Position, Term } from '../types.ts'
 import type { Consistency } from './consistency.ts'
 
 export interface Waiting {
@@ -42,6 +42,19 @@ export interface ProposeOptions extends Waiting {
 export interface ReadOptions extends Waiting {
   /** The consistency level. Default `linearizable`. */
   readonly consistency?: Consistency
+}
+
+/** The options of `backup`. With `consistency: { maxLagMs: Infinity }`, it needs no quorum, but may be stale. */
+export interface BackupOptions extends ReadOptions {
+  /**
+   * Replaces the format, for `@coracle/cluster`.
+   *
+   * @internal
+   */
+  readonly encode?: (
+    position: Position,
+    chunks: AsyncIterable<Uint8Array>,
+  ) => AsyncIterable<Uint8Array>
 }
 
 /** The log position of an applied command, and the value that the state machine returned for it. */

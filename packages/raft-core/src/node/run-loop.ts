@@ -22,6 +22,7 @@ import type { Entry, LogIndex, NodeId, Peer, SnapshotMeta, Term } from '../types
 import type { Warn } from '../warnings.ts'
 import { Addresses, hasAddress } from './addresses.ts'
 import { Applier } from './applier.ts'
+import { Backups } from './backup/backups.ts'
 import { CommandCopier } from './command-copier.ts'
 import { ConflictWarnings } from './conflict-warnings.ts'
 import { validateConsistency } from './consistency.ts'
@@ -32,9 +33,9 @@ import { Lifetime } from './lifetime.ts'
 import { Operations } from './operations.ts'
 import { Proposals } from './proposals.ts'
 import { Reads } from './reads.ts'
-import type { Applied, ProposeOptions, ReadOptions, Waiting } from './requests.ts'
+import type { Applied, BackupOptions, ProposeOptions, ReadOptions, Waiting } from './requests.ts'
 import { Snapshots } from './snapshots/snapshots.ts'
-import type { SnapshotInterval, StateAdapter } from './snapshots/state-snapshots.ts'
+import type { SnapshotInterval, StateAdapter, StateSnapshots } from './snapshots/state-snapshots.ts'
 import { type NodeStatus, statusOf } from './status.ts'
 import { Ticker } from './ticker.ts'
 import { Scheduler } from './scheduler.ts'
@@ -98,6 +99,7 @@ export class RunLoop<Result> {
   readonly #writes: WriteQueue
   readonly #applier: Applier<Result>
   readonly #snapshots: Snapshots
+  readonly #stateSnapshots: StateSnapshots
   readonly #watchers: Watchers
   readonly #conflicts: ConflictWarnings
   /** Decides when the node of a group pauses. Null outside a shared transport. */
@@ -113,6 +115,8 @@ export class RunLoop<Result> {
   #storageBlocks = false
   #closed: Promise<void> | null = null
   #isPaused = false
+  /** Created on demand, to keep idle groups small. */
+  #backups: Backups | null = null
 
   constructor(parts: RunLoopDependencies<Result>) {
     const { raft, storage, transport, environment, options, trace } = parts
@@ -147,6 +151,7 @@ export class RunLoop<Result> {
     const snapshots = parts.adapter.snapshots({ ...parts, lifetime, scheduler })
     const applier = new Applier({ ...parts, snapshots, proposals: this.#proposals })
     this.#applier = applier
+    this.#stateSnapshots = snapshots
     const shared = { scheduler, ticker, lifetime, writes, applier, snapshots }
     this.#snapshots = new Snapshots({ ...parts, ...shared })
     this.#watchers = new Watchers(raft)
@@ -174,7 +179,7 @@ export class RunLoop<Result> {
         seekLeader: () => scheduler.enqueue(() => raft.seekLeader()),
         stopTimers: () => this.#setPaused(true),
         startTimers: () => this.#setPaused(false),
-        readSnapshot: () => snapshots.read(),
+        backup: (waiting) => this.backup(waiting),
         close: () => this.close({ handOver: false }),
         stop: (cause) => this.lifetime.end({ cause }),
       }) ?? null
@@ -240,6 +245,17 @@ export class RunLoop<Result> {
 
   snapshot(waiting: Waiting): Promise<SnapshotMeta> {
     return this.operations.count(() => this.#snapshots.takeSoon(waiting))
+  }
+
+  backup(options: BackupOptions): AsyncIterable<Uint8Array> {
+    this.#backups ??= new Backups({
+      node: this,
+      snapshots: this.#stateSnapshots,
+      applier: this.#applier,
+      lifetime: this.lifetime,
+      options: this.#options,
+    })
+    return this.#backups.stream(options)
   }
 
   async readLog(from: LogIndex): Promise<readonly Entry[]> {
@@ -412,6 +428,7 @@ export class RunLoop<Result> {
     this.#raft.saveCommitIndex(CLUSTER_ID_INDEX)
     this.#conflicts.tick()
     this.#snapshots.tick()
+    this.#backups?.tick(this.#snapshots.index)
     const { leader } = this.#raft
     this.#proposals.expire(this.#ticker.now, leader)
     this.#proposals.retry()

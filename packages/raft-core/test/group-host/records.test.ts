@@ -2,7 +2,7 @@ import { describe, expect, test } from 'vitest'
 import { stream } from '../../src/conformance/applying.ts'
 import { collect } from '../../src/conformance/check.ts'
 import { StorageError } from '../../src/contracts/storage-error.ts'
-import { decodeBackup, encodeBackup } from '../../src/group-host/backup-format.ts'
+import { decodeBackup, encodeBackup } from '../../src/node/backup/backup-format.ts'
 import { positionIn } from '../../src/group-host/position.ts'
 import {
   asCreated,

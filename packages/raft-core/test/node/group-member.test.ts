@@ -202,11 +202,6 @@ test("an unloaded leader closes without a transfer, and rejects calls with the h
   await expect(group.at('a').node.read()).rejects.toBe(error)
 })
 
-test('a member reads its latest snapshot for the host', async () => {
-  await using group = await startGroup({ snapshotEntries: 2 })
-  expect((await group.member('a').readSnapshot())?.meta.position.index).toBe(2)
-})
-
 test.each([
   ['is unloaded', [32]],
   ['stays loaded', []],

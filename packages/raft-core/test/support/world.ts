@@ -4,7 +4,7 @@ import type { AppendBatch, Storage, Stored, StoredSnapshot } from '../../src/con
 import type { Transport, TransportHandlers } from '../../src/contracts/transport.ts'
 import type { Environment } from '../../src/environment.ts'
 import type { InstallSnapshot, Message } from '../../src/messages.ts'
-import { type StartedNode, startNode, type StartOptions } from '../../src/node/node.ts'
+import { type RunningNode, startNode, type StartOptions } from '../../src/node/node.ts'
 import type { RaftEvent } from '../../src/trace.ts'
 import type { Entry, LogIndex, NodeId, Peer, Position, SnapshotMeta } from '../../src/types.ts'
 import { unlessAborted } from '../../src/waiting.ts'
@@ -167,7 +167,7 @@ export class ListMachine implements StateMachine<string> {
 }
 
 export interface Member {
-  readonly node: StartedNode<string>
+  readonly node: RunningNode<string>
   readonly storage: TestStorage
   readonly machine: ListMachine
   readonly events: RaftEvent[]

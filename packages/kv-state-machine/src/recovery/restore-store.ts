@@ -1,0 +1,37 @@
+import {
+  type FirstCommands,
+  restoreNode,
+  type RestoreNodeOptions,
+  type Storage,
+} from '@coracle/raft-core'
+import { CodecError } from '@coracle/raft-core/codec'
+import { bumpRevision } from './bump-revision.ts'
+
+/**
+ * Restores the result of `kv.backup()`, as `restoreNode` does, and with the same errors. `firstCommands`
+ * defaults to `bumpRevision()`, so that no revision or fencing token repeats. Either state machine can
+ * start on the restored storage.
+ *
+ * @example
+ * await using storage = levelStorage({ location: 'data/d' })
+ * await restoreKvStore(storage, createReadStream('kv.backup'), { id: 'd', address: '10.0.0.4:7000' })
+ */
+export function restoreKvStore(
+  storage: Storage,
+  backup: AsyncIterable<Uint8Array>,
+  options: RestoreNodeOptions,
+): Promise<void> {
+  const bump: FirstCommands = (data) =>
+    bumpRevision({ environment: options.environment })(data).catch(explain)
+  return restoreNode(storage, backup, { ...options, firstCommands: options?.firstCommands ?? bump })
+}
+
+/** The checksum was correct, so a snapshot that cannot be decoded is not corrupt. */
+function explain(cause: unknown): never {
+  if (!(cause instanceof CodecError)) throw cause
+  throw new RangeError(
+    'this is not the backup of a key-value store, or is from a later release: delete the storage. ' +
+      'Restore the backup of another state machine with restoreNode of @coracle/raft-core',
+    { cause },
+  )
+}
