@@ -12,8 +12,7 @@ import {
   STORAGES,
   TRANSPORTS,
 } from '@coracle/demo-kit'
-import { kvStateMachine, restoreKvStore, startKvStore } from '@coracle/kv-state-machine'
-import { bootstrapMembership } from '@coracle/raft-core'
+import { restoreKvStore, startKvStore } from '@coracle/kv-state-machine'
 
 const config = JSON.parse(process.argv[2] ?? '') as MemberConfig & {
   readonly restoreFrom?: string
@@ -37,8 +36,7 @@ await using kv = await startKvStore({
   id,
   storage,
   transport,
-  stateMachine: kvStateMachine(),
-  ...(isInitialMember ? { membership: bootstrapMembership(peers) } : { contacts: peers }),
+  ...(isInitialMember ? { membership: peers } : { contacts: peers }),
   // Far below the defaults, so that a short demo compacts its log and transfers snapshots.
   snapshotEntries: 50,
   keepEntries: 10,

@@ -7,7 +7,12 @@
 // Starting a store
 export { startKvStore } from './store/kv-store.ts'
 export { kvStateMachine } from './machine/state-machine.ts'
-export type { KvStoreOptions, ClusteredKvStoreOptions, KvClusterMember } from './store/contract.ts'
+export type {
+  StartKvStoreOptions,
+  KvStoreOptions,
+  ClusteredKvStoreOptions,
+  KvClusterMember,
+} from './store/contract.ts'
 export type { KvStateMachineOptions } from './machine/contract.ts'
 export type { AutoCompaction } from './maintenance/compaction-policy.ts'
 

@@ -17,6 +17,7 @@ export { checkResults, withEntries } from './node/applier.ts'
 export { checkStateMachine, checkWaiting } from './node/arguments.ts'
 export { awaitReplay } from './node/await-replay.ts'
 export { START_OPTIONS } from './node/node.ts'
+export { leadsIn } from './node/run-while-leader.ts'
 export { Watchers } from './node/watchers.ts'
 
 // Inspecting and recovering the data of a stopped node

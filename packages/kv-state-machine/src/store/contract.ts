@@ -6,6 +6,7 @@ import type {
   ReadOptions,
   RunningNode,
   StartedNode,
+  StartNodeOptions,
   StartOptions,
   Waiting,
 } from '@coracle/raft-core'
@@ -28,6 +29,18 @@ export interface KvStoreOptions extends StartOptions<KvResult> {
    * on this member reject with `NO_SPACE` until a compaction frees space. Default 0: no limit.
    */
   readonly quotaBackendBytes?: number | undefined
+}
+
+/** The options of {@link startKvStore}. */
+export interface StartKvStoreOptions
+  extends
+    Omit<KvStoreOptions, 'stateMachine' | 'membership'>,
+    Pick<StartNodeOptions<KvResult>, 'membership'> {
+  /**
+   * Default: a new `kvStateMachine()`, which is rebuilt in memory from the storage. Startup rejects with
+   * `STATE_MISSING` if part of the state is only in the files of a `durableKvStateMachine`.
+   */
+  readonly stateMachine?: KvStateMachine | undefined
 }
 
 /** A started cluster member, such as the result of `startMember` from `@coracle/cluster`. */

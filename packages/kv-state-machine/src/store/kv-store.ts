@@ -20,6 +20,7 @@ import {
   warnOnRejection,
   warnUnknownOptions,
 } from '@coracle/raft-core/checks'
+import { kvStateMachine } from '../machine/state-machine.ts'
 import { type AutoCompaction, checkAutoCompaction } from '../maintenance/compaction-policy.ts'
 import { warnOfReusedRevisions } from '../recovery/checked-term.ts'
 import type {
@@ -27,7 +28,7 @@ import type {
   ClusteredKvStoreOptions,
   KvClusterMember,
   RunningKvStore,
-  KvStoreOptions,
+  StartKvStoreOptions,
 } from './contract.ts'
 import { createStore, type StoreParts } from './store-api.ts'
 
@@ -41,18 +42,23 @@ const MAINTENANCE_PROPOSALS = 32
 const STORE_OPTIONS = ['autoCompaction', 'quotaBackendBytes'] as const
 const CLUSTERED_OPTIONS = ['cluster', 'stateMachine', 'environment', ...STORE_OPTIONS]
 
+type MemberOptions<Member extends KvClusterMember> = Omit<
+  ClusteredKvStoreOptions<Member>,
+  'stateMachine'
+> &
+  Pick<StartKvStoreOptions, 'stateMachine'>
+
 /**
  * Starts a store on a member of `@coracle/cluster`, which adds automatic bootstrap and membership
  * management, health checks and backups. Resolves and rejects as `cluster` does.
  *
  * @example
  * await using kv = await startKvStore({
- *   stateMachine: kvStateMachine(),
  *   cluster: (parts) => startMember({ ...parts, address, founders, secret, location }),
  * })
  */
 export function startKvStore<Member extends KvClusterMember>(
-  options: ClusteredKvStoreOptions<Member>,
+  options: MemberOptions<Member>,
 ): Promise<ClusteredKvStore<Member>>
 /**
  * Starts a Raft node with a key-value state machine, and returns a typed API for it. Lease expiry
@@ -63,13 +69,12 @@ export function startKvStore<Member extends KvClusterMember>(
  * the store's `maxPendingProposals` limit or lease timing.
  *
  * @example
- * const stateMachine = kvStateMachine()
- * await using kv = await startKvStore({ id, membership, storage, transport, stateMachine })
+ * await using kv = await startKvStore({ id, membership, storage, transport })
  * await kv.put('greeting', 'hello')
  */
-export function startKvStore(options: KvStoreOptions): Promise<RunningKvStore>
+export function startKvStore(options: StartKvStoreOptions): Promise<RunningKvStore>
 export async function startKvStore(
-  options: KvStoreOptions | ClusteredKvStoreOptions<KvClusterMember>,
+  options: StartKvStoreOptions | MemberOptions<KvClusterMember>,
 ): Promise<RunningKvStore | ClusteredKvStore<KvClusterMember>> {
   checkObject('options', options)
   return await (isClustered(options) ? startOnMember(options) : startOnNode(options))
@@ -77,13 +82,13 @@ export async function startKvStore(
 
 function isClustered(
   options: Partial<Record<'cluster' | 'storage', unknown>>,
-): options is ClusteredKvStoreOptions<KvClusterMember> {
+): options is MemberOptions<KvClusterMember> {
   // A program may spread the options of its transport, whose `cluster` is a name.
   const { cluster, storage } = options
   return typeof cluster === 'function' || (cluster !== undefined && storage === undefined)
 }
 
-async function startOnNode(options: KvStoreOptions): Promise<RunningKvStore> {
+async function startOnNode(options: StartKvStoreOptions): Promise<RunningKvStore> {
   checkOptional(options, { onWarning: 'function' })
   const names = [...START_OPTIONS, ...STORE_OPTIONS]
   const warn = options.onWarning ? warnOnRejection('onWarning', options.onWarning) : emitWarning
@@ -116,7 +121,7 @@ async function startOnNode(options: KvStoreOptions): Promise<RunningKvStore> {
 }
 
 async function startOnMember<Member extends KvClusterMember>(
-  options: ClusteredKvStoreOptions<Member>,
+  options: MemberOptions<Member>,
 ): Promise<ClusteredKvStore<Member>> {
   checkFunction('cluster', options.cluster)
   const unknown = Object.keys(omitUndefined(options)).find(
@@ -148,9 +153,10 @@ async function startOnMember<Member extends KvClusterMember>(
 
 /** Validates the store's own options, and prepares the state machine for a node. */
 function prepare(
-  options: Omit<ClusteredKvStoreOptions<never>, 'cluster'>,
+  options: Omit<MemberOptions<never>, 'cluster'>,
 ): Omit<StoreParts, 'node' | 'maxPendingWrites' | keyof ReturnType<typeof timingOf>> {
-  const { stateMachine, autoCompaction = DEFAULT_COMPACTION, quotaBackendBytes = 0 } = options
+  const { stateMachine = kvStateMachine() } = options
+  const { autoCompaction = DEFAULT_COMPACTION, quotaBackendBytes = 0 } = options
   checkMethods('stateMachine', stateMachine, ['cooperative', 'watchStream', 'followLeases'])
   if (autoCompaction !== false) checkAutoCompaction(autoCompaction)
   checkInteger('quotaBackendBytes', quotaBackendBytes)

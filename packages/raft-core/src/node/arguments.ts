@@ -16,7 +16,13 @@ import { encodeMembership } from '../codec/records.ts'
 import { type DurableStateMachine, isDurable } from '../contracts/durable-state-machine.ts'
 import type { StateMachine } from '../contracts/state-machine.ts'
 import type { Storage } from '../contracts/storage.ts'
-import type { Membership, MembershipChange, NodeId, Peer } from '../types.ts'
+import {
+  bootstrapMembership,
+  type Membership,
+  type MembershipChange,
+  type NodeId,
+  type Peer,
+} from '../types.ts'
 import type { Waiting } from './requests.ts'
 
 const MAX_ID_BYTES = 255
@@ -58,10 +64,24 @@ export function checkStateMachine(machine: StateMachine | DurableStateMachine): 
   }
 }
 
+export function membershipFrom(membership: Membership | readonly Peer[]): Membership {
+  if (isList(membership)) return bootstrapMembership(peersFrom('membership', membership))
+  checkMembership(membership)
+  return membership
+}
+
+function isList(membership: Membership | readonly Peer[]): membership is readonly Peer[] {
+  return Array.isArray(membership)
+}
+
 export function checkMembership(membership: Membership): void {
   const { voters, outgoing, learners, peers, removed } = membership
   if (![voters, outgoing, learners, peers, removed].every((list) => Array.isArray(list)))
-    throw wrongType('membership', 'the result of bootstrapMembership(peers)', membership)
+    throw wrongType(
+      'membership',
+      'the result of bootstrapMembership(peers), or a list of peers',
+      membership,
+    )
   peersFrom('membership.peers', peers)
   // Called only for validation: the encoder throws if the member lists are inconsistent.
   encodeMembership(membership)

@@ -48,7 +48,7 @@ describe('startNode argument validation', () => {
     ['stateMachine must be an object, not function', { stateMachine: ListMachine }],
     ['stateMachine.snapshot must be', { stateMachine: { apply() {} } }],
     ['stateMachine.loadSnapshot must be', { stateMachine: { apply() {}, persist() {} } }],
-    ['membership must be the result of bootstrapMembership', { membership: [peer] }],
+    ['membership must be the result of bootstrapMembership', { membership: peer }],
     ['contacts[0] must be an object', { contacts: ['at-b'] }],
     ['address must be a string', { address: 2380 }],
     ['trace must be a function', { trace: true }],

@@ -48,3 +48,11 @@ test.each([
     expect((await world.start('a', options)).warnings).toEqual(expected)
   },
 )
+
+test('a list of peers is the membership in which all of them vote', async () => {
+  const membership = ['b', 'a'].map((id) => ({ id, address: `at-${id}` }))
+  await using world = await World.of(['a', 'b'], { membership })
+  const { node, warnings } = await world.restart('a', { membership })
+  expect([node.status().membership, warnings]).toEqual([voters('a', 'b'), []])
+  await expect(world.start('c', { membership: ['c'] as never })).rejects.toThrow('membership[0]')
+})

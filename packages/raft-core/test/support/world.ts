@@ -4,7 +4,7 @@ import type { AppendBatch, Storage, Stored, StoredSnapshot } from '../../src/con
 import type { Transport, TransportHandlers } from '../../src/contracts/transport.ts'
 import type { Environment } from '../../src/environment.ts'
 import type { InstallSnapshot, Message } from '../../src/messages.ts'
-import { type RunningNode, startNode, type StartOptions } from '../../src/node/node.ts'
+import { type RunningNode, startNode, type StartNodeOptions } from '../../src/node/node.ts'
 import type { RaftEvent } from '../../src/trace.ts'
 import type { Entry, LogIndex, NodeId, Peer, Position, SnapshotMeta } from '../../src/types.ts'
 import { unlessAborted } from '../../src/waiting.ts'
@@ -174,7 +174,7 @@ export interface Member {
   readonly warnings: string[]
 }
 
-type Options = Partial<StartOptions<string>>
+type Options = Partial<StartNodeOptions<string>>
 
 /**
  * A test cluster with a simulated clock and network. Nothing happens until the test calls a method
