@@ -20,6 +20,7 @@ catalog:
   '@keyv/etcd': ^2.1.1
   '@microsoft/api-extractor': ^7.61.0
   '@opentelemetry/api': ^1.9.0
+  '@opentelemetry/sdk-metrics': ^2.12.0
   '@opentelemetry/sdk-trace-node': ^2.12.0
   '@peculiar/asn1-schema': ^3.1.1
   '@peculiar/asn1-x509': ^3.1.1

@@ -92,7 +92,9 @@ function readBody(request: IncomingMessage): Promise<Buffer> {
 
 async function send(response: ServerResponse, result: object, signal: AbortSignal): Promise<void> {
   if (result instanceof Uint8Array) {
-    response.writeHead(200, { 'content-type': 'application/octet-stream' }).end(result)
+    if (!response.hasHeader('content-type'))
+      response.setHeader('content-type', 'application/octet-stream')
+    response.end(result)
   } else if (result instanceof Readable) {
     // The header waits for the first chunk, so that an early error gets its status code.
     response.setHeader('content-type', 'application/octet-stream')

@@ -20,6 +20,7 @@ Crash the leader, and read again:
   ${KILL} ${cluster.processes.get(leader)?.pid}
   ${CURL} ${first}/kv/greeting
   ${CURL} ${first}/status
+  ${CURL} ${first}/metrics
 
 Save a backup, from which a later run can start with --restore kv.backup:
   ${CURL} -f -o kv.backup ${second}/backup

@@ -13,6 +13,7 @@ import {
   TRANSPORTS,
 } from '@coracle/demo-kit'
 import { restoreKvStore, startKvStore } from '@coracle/kv-state-machine'
+import { formatMetrics } from '@coracle/raft-core'
 
 const config = JSON.parse(process.argv[2] ?? '') as MemberConfig & {
   readonly restoreFrom?: string
@@ -77,6 +78,11 @@ await using _ = await serve(config.httpPort, {
   },
 
   'GET /backup': ({ signal }) => Readable.from(kv.backup({ signal })),
+
+  'GET /metrics'({ setHeader }) {
+    setHeader('content-type', 'text/plain; version=0.0.4')
+    return Buffer.from(formatMetrics(kv.metrics()))
+  },
 
   ...adminRoutes(kv.node),
 })

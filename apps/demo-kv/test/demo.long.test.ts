@@ -1,12 +1,13 @@
+import { execFileSync } from 'node:child_process'
 import { once } from 'node:events'
-import { mkdtemp, rm, writeFile } from 'node:fs/promises'
+import { mkdtemp, readFile, rm, writeFile } from 'node:fs/promises'
 import { get, type IncomingMessage } from 'node:http'
 import { createServer } from 'node:net'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { MAX_MEMBERS, STORAGES, TRANSPORTS } from '@coracle/demo-kit'
 import { type Program, startProgram } from '@coracle/tooling-processes/program'
-import { freePortRange } from '@coracle/tooling-test-support'
+import { freePortRange, isInstalled } from '@coracle/tooling-test-support'
 import { expect, onTestFinished, test } from 'vitest'
 
 function startDemo(...args: readonly string[]): Program {
@@ -77,6 +78,29 @@ test('--restore starts from the backup of an earlier run', async () => {
   expect(await request('GET /kv')).toBe('200 {"a":"1"}')
   demo.child.kill('SIGINT')
   expect(await demo.ended).toMatchObject({ code: 0, stderr: '' })
+})
+
+test.runIf(isInstalled('promtool'))('promtool accepts the metrics of every member', async () => {
+  const { demo } = await startInteractive('--storage=memory')
+  for (const url of (await demo.printed('Ctrl-C')).match(/(?<=listens on )\S+/g)!) {
+    const response = await fetch(`${url}/metrics`)
+    expect(response.headers.get('content-type')).toBe('text/plain; version=0.0.4')
+    const input = await response.text()
+    expect(input).toContain('coracle_kv_keys 0\n')
+    execFileSync('promtool', ['check', 'metrics'], { input })
+  }
+  demo.child.kill('SIGINT')
+  await demo.ended
+})
+
+test("the manual's alerts use only metrics that a store serves", async () => {
+  const page = await readFile(join(import.meta.dirname, '../../docs/build/metrics.md'), 'utf8')
+  const { demo, request } = await startInteractive('--storage=memory')
+  const served = await request('GET /metrics')
+  for (const name of page.match(/coracle_(raft|kv)_\w+/g)!)
+    expect(served).toContain(`# TYPE ${name} `)
+  demo.child.kill('SIGINT')
+  await demo.ended
 })
 
 test('invalid requests are rejected and change nothing', async () => {

@@ -1,6 +1,14 @@
 /** Types for cluster health reports, and functions that export a report as metrics. */
-import { formatFamilies } from '@coracle/etcd-protocol/metrics'
-import type { ClusterId, LogIndex, NodeId, Peer, Term } from '@coracle/raft-core'
+import {
+  type ClusterId,
+  formatMetrics as formatCoreMetrics,
+  type LogIndex,
+  type Metric as CoreMetric,
+  type NodeId,
+  type Peer,
+  type Term,
+} from '@coracle/raft-core'
+import { metricsFrom } from '@coracle/raft-core/internal'
 
 export interface Health {
   /** ID of the reporting member. */
@@ -46,14 +54,8 @@ export interface MemberHealth extends Peer {
 }
 
 /** A metric that follows Prometheus naming conventions. */
-export interface Metric {
-  readonly name: string
-  readonly help: string
+export interface Metric extends CoreMetric {
   readonly type: 'gauge' | 'counter'
-  readonly samples: readonly {
-    readonly labels: Readonly<Record<string, string>>
-    readonly value: number
-  }[]
 }
 
 /**
@@ -61,32 +63,30 @@ export interface Metric {
  * Always returns the same set of metrics. A metric with an unknown value has no samples.
  */
 export function toMetrics(health: Health): readonly Metric[] {
-  const own = (value: number | boolean | null): Metric['samples'] =>
-    value === null ? [] : [{ labels: {}, value: Number(value) }]
   const each = (measure: (member: MemberHealth) => number | null): Metric['samples'] =>
     health.members.flatMap((member) => {
       const value = measure(member)
       const labels = { member: member.id, address: member.address }
       return value === null ? [] : [{ labels, value }]
     })
-  const table: readonly (readonly [string, string, Metric['samples']])[] = [
-    ['ready', 'Whether this member is ready.', own(health.isReady)],
-    ['has_leader', 'Whether this member is in contact with a leader.', own(health.leader !== null)],
-    ['is_leader', 'Whether this member is the leader.', own(health.leader === health.id)],
+  return metricsFrom('coracle_cluster', [
+    ['ready', 'Whether this member is ready.', health.isReady],
+    ['has_leader', 'Whether this member is in contact with a leader.', health.leader !== null],
+    ['is_leader', 'Whether this member is the leader.', health.leader === health.id],
     [
       'leader_changes_total',
       'Number of leader changes seen by this process.',
-      own(health.leaderChanges),
+      health.leaderChanges,
     ],
-    ['term', 'The current term.', own(health.term)],
-    ['commit_index', 'Index of the last committed log entry.', own(health.commitIndex)],
-    ['applied_index', 'Index of the last applied log entry.', own(health.appliedIndex)],
+    ['term', 'The current term.', health.term],
+    ['commit_index', 'Index of the last committed log entry.', health.commitIndex],
+    ['applied_index', 'Index of the last applied log entry.', health.appliedIndex],
     [
       'tolerance',
       'Number of additional voter or zone failures the cluster can tolerate.',
-      own(health.tolerance),
+      health.tolerance ?? [],
     ],
-    ['warnings', 'Number of problems that need operator attention.', own(health.warnings.length)],
+    ['warnings', 'Number of problems that need operator attention.', health.warnings.length],
     [
       'member_is_voter',
       'Whether the member is a voter.',
@@ -98,13 +98,7 @@ export function toMetrics(health: Health): readonly Metric[] {
       'Time since the member last responded to the leader.',
       each(({ silentMs }) => (silentMs === null ? null : silentMs / 1_000)),
     ],
-  ]
-  return table.map(([name, help, samples]) => ({
-    name: `coracle_cluster_${name}`,
-    help,
-    type: name.endsWith('_total') ? 'counter' : 'gauge',
-    samples,
-  }))
+  ])
 }
 
 /**
@@ -114,5 +108,5 @@ export function toMetrics(health: Health): readonly Metric[] {
  * response.end(formatMetrics(member.health()))
  */
 export function formatMetrics(health: Health): string {
-  return formatFamilies(toMetrics(health))
+  return formatCoreMetrics(toMetrics(health))
 }

@@ -20,6 +20,10 @@ export { START_OPTIONS } from './node/node.ts'
 export { leadsIn } from './node/run-while-leader.ts'
 export { Watchers } from './node/watchers.ts'
 
+// Metrics
+export { metricsFrom } from './node/metrics/metric.ts'
+export { statusMetrics } from './node/metrics/status-metrics.ts'
+
 // Inspecting and recovering the data of a stopped node
 export { findBackupKind, wrongBackupError } from './node/backup/backup-kind.ts'
 export { importSnapshot } from './node/bootstrap-from-state.ts'

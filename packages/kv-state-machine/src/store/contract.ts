@@ -2,6 +2,7 @@
 import type {
   Closable,
   Environment,
+  Metric,
   RaftNode,
   ReadOptions,
   RunningNode,
@@ -155,6 +156,8 @@ export interface RunningKvStore extends StartedKvStore {
   readonly node: RunningNode<KvResult>
   /** Streams a backup for {@link restoreKvStore}, with the guarantees and errors of `node.backup`. */
   backup(options?: ReadOptions): AsyncIterable<Uint8Array>
+  /** Returns the node's metrics, and the store's size, quota, keys, leases and watchers. */
+  metrics(): readonly Metric[]
 }
 
 /** A store with batched watches, mirrors and self-renewing leases. */

@@ -59,7 +59,7 @@ type MemberOptions<Member extends KvClusterMember> = Omit<
  */
 export function startKvStore<Member extends KvClusterMember>(
   options: MemberOptions<Member>,
-): Promise<ClusteredKvStore<Member>>
+): Promise<ClusteredKvStore<Member> & Pick<RunningKvStore, 'metrics'>>
 /**
  * Starts a Raft node with a key-value state machine, and returns a typed API for it. Lease expiry
  * and history compaction run automatically on the leader.

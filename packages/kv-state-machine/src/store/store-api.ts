@@ -9,12 +9,13 @@ import { autoCompactor } from '../maintenance/auto-compaction.ts'
 import type { AutoCompaction } from '../maintenance/compaction-policy.ts'
 import { leaseDeadlines } from '../maintenance/lease-deadlines.ts'
 import { leaseExpiry } from '../maintenance/lease-expiry.ts'
-import type { KvKeys, KvPair, StartedKvStore } from './contract.ts'
+import type { KvKeys, KvPair, RunningKvStore, StartedKvStore } from './contract.ts'
 import { Dependents } from './dependents.ts'
 import { createExecute } from './execute.ts'
 import { grantWithKeepAlive } from './keep-alive.ts'
 import { KvError } from './kv-error.ts'
 import { createLeases } from './leases.ts'
+import { storeMetrics } from './metrics.ts'
 import { startMirror } from './mirror.ts'
 import { toPairs } from './pair.ts'
 import {
@@ -42,7 +43,7 @@ export interface StoreParts {
   readonly unloading?: UnloadContext | undefined
 }
 
-type StoreApi = Omit<StartedKvStore, 'node'>
+type StoreApi = Omit<RunningKvStore, 'node' | 'backup'>
 type WatchOptions = NonNullable<Parameters<StartedKvStore['watch']>[1]>
 
 /** Starts lease expiry and compaction. Closing the store disposes `owner`, which stops the node. */
@@ -138,6 +139,7 @@ export function createStore(parts: StoreParts, owner: AsyncDisposable): StoreApi
       startMirror({ ...parts, store, watches, dependents }, keys, options),
     lease: (ttlSeconds, options = {}) =>
       grantWithKeepAlive({ ...parts, leases, dependents }, ttlSeconds, options),
+    metrics: () => storeMetrics(parts),
     leases,
     environment,
     close,

@@ -7,10 +7,17 @@ export interface GroupContext {
   readonly name: string
   /** Set if the group's host unloads idle replicas. */
   unloading?: UnloadContext
+  /** Set if the group has a host. */
+  totals?: MetricTotals
   /** Queues for the right to send a snapshot to `to`. The groups of a process send one at a time. */
   queueTransfer(to: NodeId, request: TransferRequest): TransferSlot
   /** Called once, before the node starts the transport. */
   attach(member: GroupMember): ActivityListener
+}
+
+/** Adds up the metrics of a host's groups. */
+export interface MetricTotals {
+  add(slot: number, amount: number): void
 }
 
 export interface UnloadContext {

@@ -1,4 +1,5 @@
 import type { GroupCatalog, GroupDisk } from '../contracts/group-catalog.ts'
+import type { MetricRecorder } from '../node/metrics/recorder.ts'
 import type { SharedState } from '../shared-transport/group-transport.ts'
 import type { SharedTransport } from '../shared-transport/shared-transport.ts'
 import type { NodeId, Peer } from '../types.ts'
@@ -17,6 +18,8 @@ export interface HostContext<Group extends HostedGroup> {
   readonly shared: SharedState
   readonly disk: GroupDisk
   readonly catalog: GroupCatalog
+  /** The metrics of all groups. */
+  readonly totals: MetricRecorder
   /** Aborted when the host stops. */
   readonly signal: AbortSignal
   readonly warn: Warn

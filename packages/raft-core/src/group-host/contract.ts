@@ -3,6 +3,7 @@ import type { GroupDisk } from '../contracts/group-catalog.ts'
 import type { Transport } from '../contracts/transport.ts'
 import type { SharedTransportOptions } from '../shared-transport/shared-transport.ts'
 import type { FirstCommands } from '../node/first-commands.ts'
+import type { Metric } from '../node/metrics/metric.ts'
 import type { StartedNode, StartOptions } from '../node/node.ts'
 import type { RecoveryOptions } from '../node/recover-cluster.ts'
 import type { Waiting } from '../node/requests.ts'
@@ -265,7 +266,7 @@ export interface HeldGroup<Group extends HostedGroup> extends Disposable {
   release(): void
 }
 
-/** The result of `startGroupHost`. */
+/** A host that can describe and hold groups. */
 export interface StartedGroupHost<Group extends HostedGroup> extends GroupHost<Group> {
   /**
    * Returns a group's identity, members and leader, or undefined if no process has it. Can be called on any
@@ -285,4 +286,13 @@ export interface StartedGroupHost<Group extends HostedGroup> extends GroupHost<G
   /** Reports the state of all groups and peers, without contacting other processes. */
   status(): GroupHostStatus &
     Required<Pick<GroupHostStatus, 'degraded' | 'unloaded' | 'waitingCalls' | 'peers'>>
+}
+
+/** The result of `startGroupHost`. */
+export interface RunningGroupHost<Group extends HostedGroup> extends StartedGroupHost<Group> {
+  /**
+   * Returns `status` as gauges, and the totals of the counters and histograms of all nodes that the host
+   * has run. No metric has a label per group.
+   */
+  metrics(): readonly Metric[]
 }

@@ -15,6 +15,7 @@ import { processOf } from '../shared-transport/replica-id.ts'
 import { share } from '../shared-transport/shared-transport.ts'
 import { checkWaiting } from '../node/arguments.ts'
 import { withBackup } from '../node/backup/restore.ts'
+import { MetricRecorder } from '../node/metrics/recorder.ts'
 import type { Waiting } from '../node/requests.ts'
 import type { NodeId } from '../types.ts'
 import { AbortScope, unlessAborted } from '../waiting.ts'
@@ -29,12 +30,13 @@ import {
   processesFrom,
 } from './arguments.ts'
 import type { HostContext } from './context.ts'
-import type { GroupHostOptions, HostedGroup, StartedGroupHost } from './contract.ts'
+import type { GroupHostOptions, HostedGroup, RunningGroupHost } from './contract.ts'
 import { backUpGroup, restoreGroup } from './backup.ts'
 import { createGroup } from './create.ts'
 import { deleteGroup } from './delete.ts'
 import { describeGroup } from './describe.ts'
 import { Maintenance } from './maintenance.ts'
+import { hostMetrics } from './metrics.ts'
 import type { Operation } from './operation.ts'
 import { Moves } from './moves.ts'
 import { PositionCheck } from './position-check.ts'
@@ -82,7 +84,7 @@ const OPTIONS = [
  */
 export async function startGroupHost<Group extends HostedGroup>(
   options: GroupHostOptions<Group>,
-): Promise<StartedGroupHost<Group>> {
+): Promise<RunningGroupHost<Group>> {
   checkObject('options', options)
   checkMethods('transport', options.transport, ['start', 'setPeers', 'send', 'sendSnapshot'])
   checkFunction('start', options.start)
@@ -145,6 +147,7 @@ export async function startGroupHost<Group extends HostedGroup>(
     shared,
     disk,
     catalog,
+    totals: new MetricRecorder(),
     signal,
     warn,
     allowRollback,
@@ -281,6 +284,9 @@ export async function startGroupHost<Group extends HostedGroup>(
     return await load(operation, async () => await replicas.get(operation.name)?.get())
   }
 
+  const status: RunningGroupHost<Group>['status'] = () =>
+    statusOf(context, { replicas, positions, unloading, budgets })
+
   return {
     id,
     create: (name, members, waiting = {}) =>
@@ -340,7 +346,8 @@ export async function startGroupHost<Group extends HostedGroup>(
       self = peers.find((peer) => peer.id === id) ?? self
       if (!signal.aborted) network.setPeers(peers)
     },
-    status: () => statusOf(context, { replicas, positions, unloading, budgets }),
+    status,
+    metrics: () => [...hostMetrics(status()), ...context.totals.toMetrics()],
     stopped,
     close,
     [Symbol.asyncDispose]: close,

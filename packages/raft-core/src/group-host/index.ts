@@ -17,6 +17,7 @@ export type {
   Move,
   RecoverGroupOptions,
   RestoreGroupOptions,
+  RunningGroupHost,
   StartedGroupHost,
 } from './contract.ts'
 export type { GroupDisk } from '../contracts/group-catalog.ts'

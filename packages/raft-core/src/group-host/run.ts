@@ -57,6 +57,7 @@ export class Run<Group extends HostedGroup> {
     const transport = new GroupTransport(name, context.shared, record.generation)
     this.transport = transport
     transport.admits = (message) => this.#admits(message)
+    transport.raftGroup.totals = context.totals
     if (context.unloadEpoch !== undefined)
       transport.raftGroup.unloading = { users: [], error: null }
     const storage = context.disk.group(name, { createIfMissing: false })

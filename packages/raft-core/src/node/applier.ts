@@ -1,10 +1,12 @@
 import type { Command, StateMachine } from '../contracts/state-machine.ts'
 import type { Storage } from '../contracts/storage.ts'
+import type { Environment } from '../environment.ts'
 import { assert, RaftError } from '../errors.ts'
 import type { NodeOptions } from '../options.ts'
 import type { Raft } from '../protocol/raft.ts'
 import type { Entry, LogIndex, Term } from '../types.ts'
 import type { Warn } from '../warnings.ts'
+import { DURATION, type MetricRecorder } from './metrics/recorder.ts'
 import type { Proposals } from './proposals.ts'
 import type { StateSnapshots } from './snapshots/state-snapshots.ts'
 
@@ -24,6 +26,8 @@ export class Applier<Result> {
   readonly #proposals: Proposals<Result>
   readonly #options: Pick<NodeOptions, 'maxApplyBytes'>
   readonly #warn: Warn
+  readonly #environment: Environment
+  readonly #recorder: MetricRecorder
   #busy = false
   /** The index of a stored snapshot that must be restored before anything else is applied. */
   #restoreUpTo: LogIndex | null = null
@@ -44,6 +48,8 @@ export class Applier<Result> {
     readonly onSnapshotFailure: Warn
     readonly proposals: Proposals<Result>
     readonly options: Pick<NodeOptions, 'maxApplyBytes'>
+    readonly environment: Environment
+    readonly recorder: MetricRecorder
   }) {
     this.#raft = parts.raft
     this.#storage = parts.storage
@@ -51,6 +57,8 @@ export class Applier<Result> {
     this.#snapshots = parts.snapshots
     this.#proposals = parts.proposals
     this.#options = parts.options
+    this.#environment = parts.environment
+    this.#recorder = parts.recorder
     this.#warn = parts.onSnapshotFailure
     this.#appliedTerm = parts.raft.termAt(parts.raft.appliedIndex)
     this.#changedIndex = parts.raft.appliedIndex
@@ -197,6 +205,7 @@ export class Applier<Result> {
     const last = commands.at(-1)
     if (last === undefined) return []
     this.#snapshots.noteCommand?.(last.index)
+    const startMs = this.#environment.now()
     let results: ReturnType<StateMachine<Result>['apply']>
     try {
       results = this.#stateMachine.apply(commands)
@@ -206,11 +215,20 @@ export class Applier<Result> {
     // Test for an array rather than a promise, because `instanceof Promise` is false for
     // third-party and cross-realm promises.
     return Array.isArray(results)
-      ? checkResults(commands, results)
+      ? this.#finishApply(commands, results, startMs)
       : Promise.resolve(results).then(
-          (late) => checkResults(commands, late),
+          (late) => this.#finishApply(commands, late, startMs),
           (error: unknown) => Promise.reject(withEntries(error, commands)),
         )
+  }
+
+  #finishApply(
+    commands: readonly Command[],
+    results: readonly Result[],
+    startMs: number,
+  ): readonly Result[] {
+    this.#recorder.observe(DURATION.apply, this.#environment.now() - startMs)
+    return checkResults(commands, results)
   }
 
   #settle(entries: readonly Entry[], results: readonly Result[]): void {

@@ -3,6 +3,7 @@ import type { NodeOptions } from '../options.ts'
 import type { Raft, ReadOutcome } from '../protocol/raft.ts'
 import type { LogIndex, NodeId } from '../types.ts'
 import { type Consistency, hasMinimumIndex } from './consistency.ts'
+import { COUNTER, type MetricRecorder } from './metrics/recorder.ts'
 
 interface Read {
   readonly deadline: number
@@ -41,6 +42,7 @@ const RETRY_TICKS = 5
  */
 export class Reads {
   readonly #options: Pick<NodeOptions, 'maxPendingReads'>
+  readonly #recorder: MetricRecorder
   /** Reads for which no read index has been requested yet. */
   #unsent: Read[] = []
   /**
@@ -60,7 +62,12 @@ export class Reads {
   /** Every write that the cluster acknowledged before this time has been applied on this node. */
   #currentAsOfMs = Number.NEGATIVE_INFINITY
 
-  constructor(options: Pick<NodeOptions, 'maxPendingReads'>, firstId: number) {
+  constructor(
+    options: Pick<NodeOptions, 'maxPendingReads'>,
+    firstId: number,
+    recorder: MetricRecorder,
+  ) {
+    this.#recorder = recorder
     this.#options = options
     this.#requestId = firstId
   }
@@ -82,10 +89,12 @@ export class Reads {
     { deadline, signal }: { readonly deadline: number; readonly signal: AbortSignal | undefined },
   ): Promise<LogIndex> {
     const { maxPendingReads } = this.#options
-    if (this.#count >= maxPendingReads)
+    if (this.#count >= maxPendingReads) {
+      this.#recorder.count(COUNTER.failedReads)
       return Promise.reject(
         new RaftError('UNAVAILABLE', `${maxPendingReads} reads are already pending: retry later`),
       )
+    }
     return new Promise((resolve, reject) => {
       const finish = (): void => signal?.removeEventListener('abort', abort)
       const read: Read = {
@@ -97,6 +106,7 @@ export class Reads {
         },
         reject: (reason) => {
           finish()
+          this.#recorder.count(COUNTER.failedReads)
           reject(reason)
         },
       }

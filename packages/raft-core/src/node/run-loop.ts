@@ -30,6 +30,10 @@ import { Forwarding } from './forwarding.ts'
 import { handOver } from './hand-over.ts'
 import { Inbox } from './inbox.ts'
 import { Lifetime } from './lifetime.ts'
+import type { Metric } from './metrics/metric.ts'
+import { ProtocolMeter } from './metrics/protocol-meter.ts'
+import { COUNTER, DURATION, MetricRecorder } from './metrics/recorder.ts'
+import { statusMetrics } from './metrics/status-metrics.ts'
 import { Operations } from './operations.ts'
 import { Proposals } from './proposals.ts'
 import { Reads } from './reads.ts'
@@ -101,6 +105,8 @@ export class RunLoop<Result> {
   readonly #snapshots: Snapshots
   readonly #stateSnapshots: StateSnapshots
   readonly #watchers: Watchers
+  readonly #recorder: MetricRecorder
+  readonly #meter: ProtocolMeter
   readonly #conflicts: ConflictWarnings
   /** Decides when the node of a group pauses. Null outside a shared transport. */
   readonly #activity: ActivityListener | null
@@ -115,6 +121,8 @@ export class RunLoop<Result> {
   #storageBlocks = false
   #closed: Promise<void> | null = null
   #isPaused = false
+  /** When the latest iteration began. Metrics reuse it, because reading the clock is not free. */
+  #nowMs = 0
   /** Created on demand, to keep idle groups small. */
   #backups: Backups | null = null
 
@@ -141,18 +149,21 @@ export class RunLoop<Result> {
     this.#ticker = ticker
     this.#inbox = new Inbox(scheduler, options)
     this.#addresses = new Addresses(transport, parts.contacts)
+    const recorder = new MetricRecorder(transport.raftGroup?.totals)
+    this.#recorder = recorder
+    this.#meter = new ProtocolMeter(recorder)
     const firstId = randomFirstId(environment)
-    this.#proposals = new Proposals(options, parts.budgets?.proposals)
+    this.#proposals = new Proposals(options, recorder, parts.budgets?.proposals)
     this.#forwarding = new Forwarding({ ...parts, proposals: this.#proposals, firstId })
-    this.#reads = new Reads(options, firstId)
+    this.#reads = new Reads(options, firstId, recorder)
     this.operations = new Operations({ raft, scheduler, ticker, options, transport })
     const writes = new WriteQueue(storage, (work) => lifetime.spawn(work))
     this.#writes = writes
     const snapshots = parts.adapter.snapshots({ ...parts, lifetime, scheduler })
-    const applier = new Applier({ ...parts, snapshots, proposals: this.#proposals })
+    const applier = new Applier({ ...parts, snapshots, recorder, proposals: this.#proposals })
     this.#applier = applier
     this.#stateSnapshots = snapshots
-    const shared = { scheduler, ticker, lifetime, writes, applier, snapshots }
+    const shared = { scheduler, ticker, lifetime, writes, applier, snapshots, recorder }
     this.#snapshots = new Snapshots({ ...parts, ...shared })
     this.#watchers = new Watchers(raft)
     this.#conflicts = new ConflictWarnings(
@@ -235,6 +246,7 @@ export class RunLoop<Result> {
   read({ consistency = 'linearizable', signal }: ReadOptions): Promise<LogIndex> {
     const fault = validateConsistency(consistency)
     if (fault !== null) return Promise.reject(fault)
+    this.#recorder.count(COUNTER.reads)
     const known = this.#reads.indexFor(consistency, this.#environment.now())
     const index = known === null ? null : Math.max(known, this.#commitIndexAtStart)
     const { readableIndex } = this.#applier
@@ -271,6 +283,10 @@ export class RunLoop<Result> {
     if (this.#isPaused) this.#raft.passIdleTime(this.#environment.now())
     const status = statusOf(this.#raft, this.#snapshots, this.#applier)
     return this.#isPaused ? { ...status, isPaused: true } : status
+  }
+
+  metrics(): readonly Metric[] {
+    return [...statusMetrics(this.status()), ...this.#recorder.toMetrics()]
   }
 
   watch(waiting: Waiting): AsyncIterable<NodeStatus> {
@@ -346,8 +362,9 @@ export class RunLoop<Result> {
   }
 
   #iterate(): void {
-    if (this.#isPaused) this.#raft.passIdleTime(this.#environment.now())
-    else this.#raft.clock(this.#environment.now())
+    this.#nowMs = this.#environment.now()
+    if (this.#isPaused) this.#raft.passIdleTime(this.#nowMs)
+    else this.#raft.clock(this.#nowMs)
     if (this.#activity !== null && this.#hasRequests()) this.#activity.noteRequest()
     this.#stepMessages()
     this.#stepPeerEvents()
@@ -358,6 +375,7 @@ export class RunLoop<Result> {
     this.#sendProposals()
     if (this.#reads.needsRequest) this.#requestReadIndex()
     this.#execute(this.#raft.effects())
+    this.#meter.update(this.#raft, this.#nowMs)
     this.#applyCommitted()
     // Not before the jobs have run, because one of them may start a restore.
     this.#reads.applied(this.#applier.readableIndex)
@@ -506,7 +524,11 @@ export class RunLoop<Result> {
   }
 
   async #persist(batch: AppendBatch): Promise<void> {
-    const done = (): void => this.#raft.appendDone()
+    const startMs = this.#environment.now()
+    const done = (): void => {
+      this.#recorder.observe(DURATION.append, this.#nowMs - startMs)
+      this.#raft.appendDone()
+    }
     const writing = this.#storage.append(batch)
     this.#storageBlocks = writing === undefined
     if (writing === undefined) return this.#scheduler.runNow(done)

@@ -3,7 +3,7 @@ import { onTestFinished } from 'vitest'
 import type { GroupDisk } from '../../src/contracts/group-catalog.ts'
 import {
   type GroupHostOptions,
-  type StartedGroupHost,
+  type RunningGroupHost,
   startGroupHost,
 } from '../../src/group-host/index.ts'
 import { type StartedNode, startNode } from '../../src/index.ts'
@@ -85,7 +85,7 @@ export class Hosts {
   readonly network: Network = new Network()
   readonly directories: Map<string, Directory> = new Map()
   readonly warnings: string[] = []
-  readonly #hosts = new Map<string, StartedGroupHost<Room>>()
+  readonly #hosts = new Map<string, RunningGroupHost<Room>>()
   readonly #ids: readonly string[]
 
   /** Starts a process for each letter. */
@@ -114,7 +114,7 @@ export class Hosts {
     onTestFinished(() => this.stop(ids.join('')))
   }
 
-  at(id: string): StartedGroupHost<Room> {
+  at(id: string): RunningGroupHost<Room> {
     return this.#hosts.get(id)!
   }
 
@@ -122,7 +122,7 @@ export class Hosts {
     return this.directories.get(id) ?? this.directories.set(id, new Directory()).get(id)!
   }
 
-  async start(id: string, options: Options = {}): Promise<StartedGroupHost<Room>> {
+  async start(id: string, options: Options = {}): Promise<RunningGroupHost<Room>> {
     const host = await startGroupHost({
       id,
       transport: this.network.transport(id),

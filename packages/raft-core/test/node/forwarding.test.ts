@@ -3,6 +3,7 @@ import { describe, expect, test } from 'vitest'
 import type { Message, Receipts } from '../../src/messages.ts'
 import { Forwarding } from '../../src/node/forwarding.ts'
 import { MAX_BATCH_BYTES as BATCH } from '../../src/node/forwarding-window.ts'
+import { MetricRecorder } from '../../src/node/metrics/recorder.ts'
 import { Proposals } from '../../src/node/proposals.ts'
 import type { ProposeOptions } from '../../src/node/requests.ts'
 import { resolveOptions } from '../../src/options.ts'
@@ -17,7 +18,7 @@ const FIRST = { term: 2, index: 6 }
 function open(greeting: object = {}) {
   const raft = { id: 'b', term: 2, leader: 'a', commitIndex: 5, appliedIndex: 5, lastIndex: 5 }
   const options = resolveOptions({ maxInflightBytes: 4 * BATCH })
-  const proposals = new Proposals<string>(options)
+  const proposals = new Proposals<string>(options, new MetricRecorder())
   const messages: Message[] = []
   const forwarding = new Forwarding({
     raft: raft as Raft,

@@ -1,6 +1,7 @@
 import { describe, expect, test } from 'vitest'
 import { RaftError } from '../../src/errors.ts'
 import type { Batch } from '../../src/node/forwarded-batches.ts'
+import { MetricRecorder } from '../../src/node/metrics/recorder.ts'
 import { Proposals } from '../../src/node/proposals.ts'
 import type { ProposeOptions } from '../../src/node/requests.ts'
 import { SharedBudget } from '../../src/node/shared-budget.ts'
@@ -11,7 +12,7 @@ const KIB = 1 << 10
 const URGENT = { isUrgent: true }
 
 function open(options: Partial<NodeOptions> = {}, budget?: SharedBudget) {
-  const proposals = new Proposals<string>(resolveOptions(options), budget)
+  const proposals = new Proposals<string>(resolveOptions(options), new MetricRecorder(), budget)
   const outcomes: ReturnType<typeof watchOutcome>[] = []
   return {
     proposals,

@@ -1,8 +1,9 @@
 /** Coracle-specific Raft metrics. */
 import type { MessageType, RaftEvent, Trace } from '@coracle/raft-core'
-import type { Registry } from 'prom-client'
+import { statusMetrics } from '@coracle/raft-core/internal'
+import { Gauge, type Registry } from 'prom-client'
 import type { EtcdNode } from '../options/node.ts'
-import { counter, counters, gauge, gauges, type Sample } from './collect.ts'
+import { counter, counters, type Sample } from './collect.ts'
 
 /**
  * Counters for Raft trace events. They are updated for every message, so they are plain numbers
@@ -119,39 +120,18 @@ export function raftEventMetrics(registry: Registry, counts: RaftCounts): void {
   counter(registry, late, () => counts.stalls)
 }
 
-const ROLES = ['follower', 'pre-candidate', 'candidate', 'leader'] as const
-
 export function raftStatusMetrics(registry: Registry, node: Pick<EtcdNode, 'status'>): void {
-  type Status = ReturnType<typeof node.status>
-  const numbers: readonly [name: string, help: string, read: (status: Status) => number][] = [
-    ['term', 'The current term.', ({ term }) => term],
-    ['commit_index', 'The commit index.', ({ commitIndex }) => commitIndex],
-    ['applied_index', 'The applied index.', ({ appliedIndex }) => appliedIndex],
-    ['first_index', 'The index of the first log entry.', ({ firstIndex }) => firstIndex],
-    ['last_index', 'The index of the last log entry.', ({ lastIndex }) => lastIndex],
-    [
-      'snapshot_index',
-      'The last index in the latest snapshot.',
-      ({ snapshotIndex }) => snapshotIndex,
-    ],
-    ['voters', 'Number of voters.', ({ membership }) => membership.voters.length],
-    ['learners', 'Number of learners.', ({ membership }) => membership.learners.length],
-  ]
-  for (const [name, help, read] of numbers)
-    gauge(registry, { name: `coracle_raft_${name}`, help }, () => read(node.status()))
-  const role = { name: 'coracle_raft_role', help: '1 for the current role.', labels: ['role'] }
-  gauges(registry, role, () => {
-    const status = node.status()
-    return ROLES.map((each): Sample => [Number(each === status.role), each])
-  })
-  const peer = (
-    name: string,
-    help: string,
-    read: (peer: Status['peers'][number]) => number,
-  ): void =>
-    gauges(registry, { name: `coracle_raft_peer_${name}`, help, labels: ['peer'] }, () =>
-      node.status().peers.map((each): Sample => [read(each), each.id]),
-    )
-  peer('match_index', 'The match index of a peer, on the leader.', (each) => each.matchIndex)
-  peer('active', '1 if the peer is active, on the leader.', (each) => Number(each.active))
+  for (const [at, { name, help }] of statusMetrics(node.status()).entries()) {
+    const metric = new Gauge({
+      name,
+      help,
+      labelNames: ['role', 'peer'],
+      registers: [registry],
+      collect() {
+        metric.reset()
+        for (const { labels, value } of statusMetrics(node.status())[at]?.samples ?? [])
+          metric.set(labels, value)
+      },
+    })
+  }
 }

@@ -5,6 +5,7 @@ import type { Raft } from '../../protocol/raft.ts'
 import type { LogIndex, NodeId, SnapshotMeta } from '../../types.ts'
 import { unlessAborted } from '../../waiting.ts'
 import type { Warn } from '../../warnings.ts'
+import { COUNTER, type MetricRecorder } from '../metrics/recorder.ts'
 import type { Ticker } from '../ticker.ts'
 import type { Scheduler } from '../scheduler.ts'
 import { retryAfterError } from './retry-after.ts'
@@ -52,6 +53,7 @@ export class SnapshotReceiver {
   readonly #ticker: Ticker
   readonly #signal: AbortSignal
   readonly #warn: Warn
+  readonly #recorder: MetricRecorder
   #backoff: DiskFullBackoff | null = null
   /** The number of active and queued transfers. */
   #count = 0
@@ -69,6 +71,7 @@ export class SnapshotReceiver {
     /** Aborted when the node stops. */
     readonly signal: AbortSignal
     readonly onSnapshotFailure: Warn
+    readonly recorder: MetricRecorder
   }) {
     this.#raft = parts.raft
     this.#store = parts.store
@@ -77,6 +80,7 @@ export class SnapshotReceiver {
     this.#scheduler = parts.scheduler
     this.#ticker = parts.ticker
     this.#signal = parts.signal
+    this.#recorder = parts.recorder
     this.#warn = parts.onSnapshotFailure
     this.#signal.addEventListener('abort', () => this.#stream?.end.abort(this.#signal.reason))
   }
@@ -157,6 +161,7 @@ export class SnapshotReceiver {
     )
     if (!isWanted) return null
     const failure = this.#postponement() ?? (await this.#write(message, open))
+    this.#recorder.count(failure === null ? COUNTER.installedSnapshots : COUNTER.failedSnapshots)
     if (failure !== null) return failure
     this.#backoff = null
     await this.#scheduler.submit(() => {

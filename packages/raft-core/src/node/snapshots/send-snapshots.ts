@@ -7,6 +7,7 @@ import type { PeerStatus, Raft } from '../../protocol/raft.ts'
 import type { Trace } from '../../trace.ts'
 import type { NodeId, Position } from '../../types.ts'
 import type { Lifetime } from '../lifetime.ts'
+import { COUNTER, type MetricRecorder } from '../metrics/recorder.ts'
 import type { SnapshotProgress } from '../status.ts'
 import type { Ticker } from '../ticker.ts'
 import type { Scheduler } from '../scheduler.ts'
@@ -60,6 +61,7 @@ interface Dependencies {
   readonly scheduler: Scheduler
   readonly ticker: Ticker
   readonly lifetime: Pick<Lifetime, 'signal' | 'spawn'>
+  readonly recorder: MetricRecorder
   readonly trace: Trace | null
 }
 
@@ -239,6 +241,7 @@ export class SnapshotSender {
     const failure = await this.#stream(offer, sending).finally(() => this.#releaseSlot(to))
     await scheduler.submit(() => {
       this.#sending.delete(to)
+      this.#parts.recorder.count(failure === null ? COUNTER.sentSnapshots : COUNTER.failedSnapshots)
       this.#resumableUntil = ticker.now + options.electionTicks
       if (failure !== null) this.#handleFailure(to, sending, failure.cause)
       // Do not report the result if Raft has already requested another transfer to this follower.

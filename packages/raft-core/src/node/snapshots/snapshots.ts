@@ -8,6 +8,7 @@ import type { Trace } from '../../trace.ts'
 import type { LogIndex, NodeId, SnapshotMeta } from '../../types.ts'
 import type { Warn } from '../../warnings.ts'
 import type { Lifetime } from '../lifetime.ts'
+import type { MetricRecorder } from '../metrics/recorder.ts'
 import type { Waiting } from '../requests.ts'
 import type { SnapshotProgress } from '../status.ts'
 import type { Ticker } from '../ticker.ts'
@@ -45,6 +46,7 @@ export class Snapshots {
     readonly ticker: Ticker
     readonly lifetime: Lifetime
     readonly writes: WriteQueue
+    readonly recorder: MetricRecorder
     readonly applier: Restorer & AppliedState
     /**
      * The latest snapshot. `interval` is the log growth in bytes required before the next snapshot,

@@ -1,0 +1,128 @@
+import { expect, test, vi } from 'vitest'
+import { formatMetrics } from '../../src/index.ts'
+import { text } from '../support/messages.ts'
+import { seriesOf } from '../support/metrics.ts'
+import { watchOutcome, World } from '../support/world.ts'
+
+const ids = ['a', 'b', 'c']
+
+test("a node reports its role and leader changes, and a leader its followers' lag", async () => {
+  await using world = await World.of(ids)
+  await world.elect('b')
+  world.isolate('c')
+  const [follower, leader] = [world.at('a').node, world.at('b').node]
+  watchOutcome(follower.propose(text('x')))
+  await world.tick(12)
+  expect(seriesOf(leader)).toMatchObject({
+    'role{role="leader"}': 1,
+    'role{role="follower"}': 0,
+    term: leader.status().term,
+    commit_index: 4,
+    leader_changes_total: 2,
+    'peer_lag_entries{peer="a"}': 0,
+    'peer_lag_entries{peer="c"}': 1,
+    'peer_caught_up{peer="c"}': 0,
+    proposals_committed_total: 0,
+  })
+  expect(seriesOf(follower)).toMatchObject({ has_leader: 1, proposals_committed_total: 1 })
+  expect(follower.metrics().map(({ name }) => name)).toEqual(
+    leader.metrics().map(({ name }) => name),
+  )
+})
+
+test('each proposal and read is counted once, whatever its outcome', async () => {
+  await using world = await World.of(ids, { maxPendingProposals: 2, maxPendingReads: 2 })
+  const { node } = world.at('a')
+  const controller = new AbortController()
+  world.isolate('a')
+  for (const options of [{ signal: controller.signal }, {}, {}]) {
+    watchOutcome(node.propose(text('x'), options))
+    watchOutcome(node.read(options))
+  }
+  await world.settle()
+  expect(seriesOf(node)).toMatchObject({ proposals_pending: 2, proposals_failed_total: 1 })
+  controller.abort()
+  world.heal()
+  await world.tick(15)
+  expect(seriesOf(node)).toMatchObject({
+    proposals_pending: 0,
+    proposals_committed_total: 1,
+    proposals_failed_total: 2,
+    reads_total: 3,
+    reads_failed_total: 2,
+  })
+})
+
+test('appends, commits and apply are timed once per batch', async () => {
+  await using world = await World.of(['a'])
+  const { node, storage, machine } = world.at('a')
+  machine.isAsync = machine.applies.isShut = storage.appends.isShut = true
+  for (const value of 'xyz') watchOutcome(node.propose(text(value)))
+  await world.settle()
+  world.timeMs += 20
+  storage.appends.open()
+  await world.settle()
+  world.timeMs += 100
+  machine.applies.open()
+  await world.settle()
+  expect(seriesOf(node)).toMatchObject({
+    append_duration_seconds_sum: 0.02,
+    commit_duration_seconds_sum: 0.02,
+    apply_batch_duration_seconds_sum: 0.1,
+    apply_batch_duration_seconds_count: 1,
+    'apply_batch_duration_seconds_bucket{le="0.05"}': 0,
+    'apply_batch_duration_seconds_bucket{le="0.1"}': 1,
+    'apply_batch_duration_seconds_bucket{le="+Inf"}': 1,
+  })
+})
+
+test('a commit is not timed across a leader change', async () => {
+  await using world = await World.of(ids)
+  const { node } = world.at('a')
+  world.isolate('a')
+  watchOutcome(node.propose(text('x')))
+  await world.settle()
+  await world.elect('b')
+  world.timeMs += 500
+  world.heal()
+  await world.tick(5)
+  await world.elect('a')
+  expect(seriesOf(node)).toMatchObject({ commit_duration_seconds_sum: 0 })
+})
+
+test('snapshots are counted when they are taken, sent, received or fail', async () => {
+  await using world = await World.of(ids, { keepEntries: 0 })
+  const { node, machine } = world.at('a')
+  world.isolate('c')
+  watchOutcome(node.propose(text('a long command')))
+  vi.spyOn(machine, 'snapshot').mockImplementationOnce(() => {
+    throw new Error('busy')
+  })
+  for (let attempt = 0; attempt < 2; attempt++) {
+    await world.settle()
+    watchOutcome(node.snapshot())
+  }
+  await world.settle()
+  world.breaks = () => (world.streams.length === 1 ? new Error('reset') : null)
+  world.heal()
+  await world.tick(40)
+  expect(seriesOf(node)).toMatchObject({
+    snapshots_taken_total: 1,
+    snapshots_sent_total: 1,
+    snapshots_failed_total: 2,
+  })
+  expect(seriesOf(world.at('c').node)).toMatchObject({
+    snapshots_installed_total: 1,
+    snapshots_failed_total: 1,
+  })
+})
+
+test('formatMetrics escapes descriptions and labels', () => {
+  const samples = [{ labels: { peer: '"\\\n', zone: 'z' }, value: 1 }]
+  expect(formatMetrics([{ name: 'm', help: 'a\nb', type: 'gauge', samples }]).split('\n')).toEqual([
+    String.raw`# HELP m a\nb`,
+    '# TYPE m gauge',
+    String.raw`m{peer="\"\\\n",zone="z"} 1`,
+    '',
+  ])
+})
