@@ -117,7 +117,7 @@ async function startOnNode(options: StartKvStoreOptions): Promise<RunningKvStore
   warnOfReusedRevisions(node, parts.stateMachine, guardCallback(warn, warnOfFailure('onWarning')))
   const unloading = options.transport.raftGroup?.unloading
   const store = { ...parts, ...timingOf(resolved), node, maxPendingWrites, unloading }
-  return { node, backup: (how) => node.backup(how), ...createStore(store, node) }
+  return { node, backup: node.backup, ...createStore(store, node) }
 }
 
 async function startOnMember<Member extends KvClusterMember>(

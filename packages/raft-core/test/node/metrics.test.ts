@@ -70,7 +70,7 @@ test('appends, commits and apply are timed once per batch', async () => {
     commit_duration_seconds_sum: 0.02,
     apply_batch_duration_seconds_sum: 0.1,
     apply_batch_duration_seconds_count: 1,
-    'apply_batch_duration_seconds_bucket{le="0.05"}': 0,
+    'apply_batch_duration_seconds_bucket{le="0.025"}': 0,
     'apply_batch_duration_seconds_bucket{le="0.1"}': 1,
     'apply_batch_duration_seconds_bucket{le="+Inf"}': 1,
   })

@@ -2,7 +2,7 @@ import type { MetricTotals } from '../../contracts/group-context.ts'
 import { type Metric, metricsFrom } from './metric.ts'
 
 /** The upper bounds of the histogram buckets. */
-const BOUNDS_MS = [0.25, 1, 2.5, 5, 10, 25, 50, 100, 250, 1_000, 5_000, Infinity]
+const BOUNDS_MS = [0.5, 2, 5, 10, 25, 100, 250, 1_000, 5_000, Infinity]
 /** A histogram has a slot for each bucket, and then one for its sum. */
 const HISTOGRAM_SLOTS = BOUNDS_MS.length + 1
 
