@@ -5,7 +5,7 @@ test("a store adds its size, quota, keys, leases and watchers to the node's metr
   const { kv, stateMachine } = await startCluster({ quotaBackendBytes: 1e6 })
   for (const key of 'abc') await kv.put(key, 'value')
   for (const ttl of [60, 70]) await kv.leases.grant(ttl)
-  await kv.watchBatches('a').next()
+  await kv.watch('a', { startRevision: 1 }).next()
   const values = kv.metrics().map(({ name, samples }) => [name, samples[0]?.value])
   expect(Object.fromEntries(values)).toMatchObject({
     coracle_raft_proposals_committed_total: 5,

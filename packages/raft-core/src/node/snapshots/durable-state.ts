@@ -15,7 +15,7 @@ import {
   FIND_THE_STATE,
   indexOf,
   type Inspection,
-  type RunningNode,
+  type AdapterContext,
   type SnapshotInterval,
   type StateAdapter,
   type StateSnapshots,
@@ -77,11 +77,11 @@ class DurableState implements StateSnapshots {
   readonly needsInitial: boolean
   readonly isReadingState = false
   readonly #machine: DurableStateMachine
-  readonly #lifetime: RunningNode['lifetime']
-  readonly #raft: RunningNode['raft']
+  readonly #lifetime: AdapterContext['lifetime']
+  readonly #raft: AdapterContext['raft']
   #receiving: Receiving | null = null
 
-  constructor(machine: DurableStateMachine, { lifetime, raft }: RunningNode) {
+  constructor(machine: DurableStateMachine, { lifetime, raft }: AdapterContext) {
     this.#raft = raft
     this.#machine = machine
     this.needsInitial = machine.needsInitialSnapshot === true

@@ -11,7 +11,7 @@ import {
   indexOf,
   type Inspection,
   lastIndexWith,
-  type RunningNode,
+  type AdapterContext,
   type SnapshotInterval,
   CopyError,
   type StateAdapter,
@@ -52,7 +52,7 @@ export class MemoryState implements StateSnapshots {
   readonly #storage: Storage
   readonly #machine: StateMachine
   readonly #signal: AbortSignal
-  readonly #scheduler: RunningNode['scheduler']
+  readonly #scheduler: AdapterContext['scheduler']
   readonly #environment: Environment
   readonly #isDisposable: boolean
   #isReadingState = false
@@ -61,7 +61,7 @@ export class MemoryState implements StateSnapshots {
   /** A snapshot is not disposable if it is the only way to compact the log, and so to free space. */
   constructor(
     machine: StateMachine,
-    { storage, lifetime, scheduler, environment }: RunningNode,
+    { storage, lifetime, scheduler, environment }: AdapterContext,
     { isDisposable = false }: { readonly isDisposable?: boolean } = {},
   ) {
     this.#isDisposable = isDisposable

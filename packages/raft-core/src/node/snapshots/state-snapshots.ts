@@ -38,7 +38,7 @@ export interface StateAdapter<Result> {
   /** Restores the snapshot in the storage, if the state needs it. Called once, at startup. */
   start(storage: Storage, warn: Warn): Promise<StartedState>
   /** Creates the snapshot handling of the running node. */
-  snapshots(node: RunningNode): StateSnapshots
+  snapshots(node: AdapterContext): StateSnapshots
 }
 
 export interface StartedState {
@@ -48,7 +48,7 @@ export interface StartedState {
   readonly interval: SnapshotInterval
 }
 
-export interface RunningNode {
+export interface AdapterContext {
   readonly raft: Pick<Raft, 'id' | 'clusterId'>
   readonly storage: Storage
   readonly lifetime: Pick<Lifetime, 'signal' | 'spawn'>

@@ -17,7 +17,7 @@ import {
   FIND_THE_STATE,
   indexOf,
   type Inspection,
-  type RunningNode,
+  type AdapterContext,
   type SnapshotInterval,
   CopyError,
   type StateAdapter,
@@ -73,7 +73,7 @@ function describeUnchangedIndex(snapshotIndex: LogIndex, durableIndex: LogIndex)
   )
 }
 
-interface Dependencies extends RunningNode {
+interface Dependencies extends AdapterContext {
   readonly machine: SyncedStateMachine
   /** The state machine's `durableIndex` before the node started. */
   readonly indexAtStart: LogIndex
