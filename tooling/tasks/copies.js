@@ -39,6 +39,7 @@ export function findCopyHazards(directory, names, exemptionsOf) {
 }
 
 function inspect(directory) {
+  /** @type {{ branded: string[], unbranded: string[], tested: Set<string>, state: string[] }} */
   const found = { branded: [], unbranded: [], tested: new Set(), state: [] }
   const visit = (node) => {
     if (ts.isClassLike(node))

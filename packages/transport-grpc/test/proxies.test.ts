@@ -26,12 +26,10 @@ test.each([
   'reports a peer as down if its proxy keeps closing connections (%s, %#)',
   async (hangUp, options) => {
     const a = await startNode('a', { ...EAGER, ...options })
-    const address = await startProxy((socket) =>
-      socket
-        .on('error', () => {})
-        .resume()
-        [hangUp](),
-    )
+    const address = await startProxy((socket) => {
+      socket.on('error', () => {}).resume()
+      socket[hangUp]()
+    })
     a.transport.setPeers([{ id: 'b', address }])
     await until(() => a.down.length > 0)
     expect(a.down).toContain('b')

@@ -51,7 +51,7 @@ function pnpm(...args) {
  * Extracts a tarball into the directory that contains it. Returns the path of the extracted
  * package.
  */
-export async function extract(archive) {
-  await tar.extract({ file: archive, cwd: dirname(archive), strict: true })
+export function extract(archive) {
+  tar.extract({ file: archive, cwd: dirname(archive), strict: true, sync: true })
   return join(dirname(archive), 'package')
 }

@@ -60,7 +60,7 @@ async function pack({ folder, manifest }, { into, origin }) {
   const archive = join(into, 'workspace.tgz')
   // pnpm selects the files and replaces `workspace:` and `catalog:` with version ranges.
   await compress(folder, archive)
-  const content = await extract(archive)
+  const content = extract(archive)
   const { scripts: _scripts, devDependencies: _tools, ...kept } = readManifest(content)
   writeManifest(content, { ...kept, ...linksToSource(origin, folder) })
   const isLibrary = manifest.bin === undefined

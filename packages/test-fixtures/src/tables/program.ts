@@ -14,7 +14,7 @@ export const ROW_INDEXES = {
 
 interface Tables {
   readonly rows: {
-    get(key: number): Promise<Row | null | undefined>
+    get(key: number): Promise<Row | undefined>
     put(key: number, row: Row): void
     delete(key: number): void
     list(range: object): Promise<unknown>
