@@ -57,6 +57,7 @@ export {
 } from './contracts/disk-space.ts'
 export { hasErrorCode } from './contracts/error-codes.ts'
 export type { CatalogEntry, GroupCatalog } from './contracts/group-catalog.ts'
+export { abstractSocketPath } from './storage/abstract-socket.ts'
 export { retryWhileBusy } from './storage/busy-file.ts'
 export {
   readSnapshotChecksum,

@@ -5,7 +5,7 @@ import { connect, createServer, type Server } from 'node:net'
 import { join, resolve } from 'node:path'
 import { promisify } from 'node:util'
 import { StorageError } from '@coracle/raft-core'
-import { hasErrorCode } from '@coracle/raft-core/internal'
+import { abstractSocketPath, hasErrorCode } from '@coracle/raft-core/internal'
 import { checkLocation } from './arguments.ts'
 import { attempt } from './errors.ts'
 
@@ -13,10 +13,6 @@ export const LOCK_FILE: RegExp = /^lock-[0-9a-f]{16}$/
 
 /** Maximum Unix socket path length on macOS and BSD. Linux allows 107 bytes. */
 const MAX_SOCKET_PATH_BYTES = 103
-/**
- * Abstract socket names use the full length, because Node versions pad shorter names differently.
- */
-const ABSTRACT_NAME_BYTES = 108
 /** `$TMPDIR` is unsuitable because it is long on macOS and can differ between processes. */
 const TEMPORARY = '/tmp'
 /**
@@ -121,7 +117,7 @@ async function fallbackLockAddress(
   // Use the path, because inode numbers are not stable on some of these file systems.
   const name = nameFor(`${(await stat(path)).dev}:${path}`)
   return process.platform === 'linux'
-    ? { name: `\0${name}`.padEnd(ABSTRACT_NAME_BYTES, '-') }
+    ? { name: abstractSocketPath(name) }
     : { directory: join(TEMPORARY, name) }
 }
 

@@ -13,12 +13,11 @@ import { type as systemName } from 'node:os'
 import { join } from 'node:path'
 import { promisify } from 'node:util'
 import { StorageError } from '@coracle/raft-core'
+import { abstractSocketPath } from '@coracle/raft-core/internal'
 import { lockedError } from './errors.ts'
 
 /** Makes `open` take an `flock` on macOS and the BSDs. Node.js does not export this flag. */
 const O_EXLOCK = 0x20
-/** Abstract socket names use the full length, because Node versions pad shorter names differently. */
-const ABSTRACT_NAME_BYTES = 108
 
 type Release = () => Promise<void>
 
@@ -74,7 +73,7 @@ async function lockWithSocket(location: string): Promise<Release> {
   }
   try {
     const { dev, ino } = fstatSync(descriptor, { bigint: true })
-    const path = `\0coracle-level-${dev}-${ino}`.padEnd(ABSTRACT_NAME_BYTES, '-')
+    const path = abstractSocketPath(`coracle-level-${dev}-${ino}`)
     // Without `exclusive`, a `node:cluster` worker would delegate listening to the primary.
     await once(server.listen({ path, exclusive: true }), 'listening')
     // A connection that cannot be accepted does not affect the lock.

@@ -1,0 +1,14 @@
+import { builtinModule } from '../builtin.ts'
+
+const ADDRESS_BYTES = 108
+
+/**
+ * Returns the path of an abstract socket on Linux. It has the full length, because Node versions pad
+ * shorter paths differently. Bun rejects that length, so its sockets differ from those of Node.
+ *
+ * @internal
+ */
+export function abstractSocketPath(name: string): string {
+  const { versions } = builtinModule('node:process') as { readonly versions: object }
+  return `\0${name}`.padEnd('bun' in versions ? ADDRESS_BYTES - 1 : ADDRESS_BYTES, '-')
+}
