@@ -6,7 +6,7 @@
  * This additional lock creates no file, because `fs.cp` rejects a directory that contains a socket.
  */
 import { once } from 'node:events'
-import { close, constants, existsSync, fstatSync, open } from 'node:fs'
+import { accessSync, close, constants, fstatSync, open } from 'node:fs'
 import { readFile } from 'node:fs/promises'
 import { createServer } from 'node:net'
 import { type as systemName } from 'node:os'
@@ -44,12 +44,22 @@ export async function lockDirectory(location: string): Promise<DirectoryLock> {
       manifest = join(location, (await readFile(join(location, 'CURRENT'), 'utf8')).trim())
     },
     check() {
-      if (manifest === null || existsSync(manifest)) return
+      if (manifest === null || !isMissing(manifest)) return
       const message =
         'was moved, deleted or opened by another process while it was in use, so the latest writes may be lost; unless it was only moved, replace this member'
       throw new StorageError('IO_FAILED', message, { location })
     },
     release: () => (releasing ??= release()),
+  }
+}
+
+/** Another error, such as a denied permission, is no evidence of a lost write. */
+function isMissing(path: string): boolean {
+  try {
+    accessSync(path)
+    return false
+  } catch (error) {
+    return (error as NodeJS.ErrnoException).code === 'ENOENT'
   }
 }
 

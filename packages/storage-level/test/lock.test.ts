@@ -1,5 +1,5 @@
 import { constants, open } from 'node:fs'
-import { cp, mkdtemp, rm, symlink } from 'node:fs/promises'
+import { cp, mkdir, mkdtemp, rm, symlink } from 'node:fs/promises'
 import { Server } from 'node:net'
 import { type as systemName, tmpdir } from 'node:os'
 import { join } from 'node:path'
@@ -62,6 +62,16 @@ test('a write fails after a program that ignores the lock has opened the directo
   await other.open()
   await other.close()
   await expect(storage.append(entries(1, 2))).rejects.toThrow('opened by another process')
+})
+
+test('a write succeeds if the path of the directory is temporarily unusable', async () => {
+  await mkdir(location)
+  const link = await createLink()
+  await using storage = await load(link)
+  // Unlike a denied permission, a loop also affects root.
+  await rm(link)
+  await symlink(link, link)
+  await expect(storage.append(entries(1, 2))).resolves.toBeUndefined()
 })
 
 test("a process that may not create sockets gets a warning, and uses the engine's lock", async () => {
