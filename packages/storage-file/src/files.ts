@@ -129,3 +129,9 @@ export async function removeUnused(
     onError(cleanupError(location, name, cause), { isFatal: false }),
   )
 }
+
+/** Returns null for the error of a missing file, and throws any other error. */
+export function ignoreMissing(error: NodeJS.ErrnoException): null {
+  if (error.code === 'ENOENT') return null
+  throw error
+}

@@ -11,7 +11,7 @@ import {
   writeSnapshotMeta,
 } from '@coracle/raft-core/codec'
 import { attempt } from './errors.ts'
-import { replaceFile } from './files.ts'
+import { ignoreMissing, replaceFile } from './files.ts'
 
 export const MANIFEST_FILE = 'manifest'
 
@@ -88,10 +88,7 @@ export class Manifest {
 
 /** The manifest of a directory, or null if there is none. */
 export async function readManifest(location: string): Promise<Content | null> {
-  const bytes = await readFile(join(location, MANIFEST_FILE)).catch((error: unknown) => {
-    if ((error as NodeJS.ErrnoException).code === 'ENOENT') return null
-    throw error
-  })
+  const bytes = await readFile(join(location, MANIFEST_FILE)).catch(ignoreMissing)
   if (bytes === null) return null
   try {
     return decode(bytes, location)

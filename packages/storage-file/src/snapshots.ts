@@ -1,5 +1,4 @@
-import { randomBytes } from 'node:crypto'
-import { type FileHandle, open, stat, statfs, writeFile } from 'node:fs/promises'
+import { type FileHandle, open, stat, statfs } from 'node:fs/promises'
 import { join } from 'node:path'
 import type { StorageError } from '@coracle/raft-core'
 import {
@@ -15,17 +14,11 @@ import {
   type SnapshotMedium,
 } from '@coracle/raft-core/internal'
 import { attempt, type OnError } from './errors.ts'
-import { readFully, removeUnused, syncFile, writeFully } from './files.ts'
+import { ignoreMissing, readFully, removeUnused, syncFile, writeFully } from './files.ts'
 import { lacksDescriptors, type WaitForSpace, retryOnExhaustion } from './full-disk.ts'
 import { type Manifest, readManifest, type SnapshotInfo } from './manifest.ts'
+import { hasReserve, RESERVE_FILE, writeReserve } from './reserve.ts'
 import { syncDirectory } from './sync-directory.ts'
-
-/**
- * Replacing a snapshot needs space for a new manifest. This file holds that space while there is a
- * disposable snapshot, which the node must be able to discard on a full disk. Older releases ignore it.
- */
-const RESERVE_FILE = '.reserve'
-const RESERVE_BYTES = 64 << 10
 
 /** A snapshot that compaction needs leaves little space, because the log's next segment is preallocated. */
 const REQUIRED_SHARE = 1 / 16
@@ -42,19 +35,29 @@ const abandonedReaders = new FinalizationRegistry<() => void>((close) => close()
 
 export type Snapshots = SnapshotManager<SnapshotInfo>
 
-/** Rejects if the latest snapshot file is missing or has the wrong size. */
+/** Rejects if the latest snapshot file is missing or has the wrong size, unless it is disposable. */
 export async function openSnapshots(parts: SnapshotParts): Promise<Snapshots> {
   const { location, manifest } = parts
   const { snapshot } = manifest.content
-  if (snapshot !== null) {
-    const name = snapshotName(snapshot.file)
-    const found = await stat(join(location, name)).catch((error: NodeJS.ErrnoException) => {
-      throw error.code === 'ENOENT' ? missingSnapshotError(location, name, error) : error
-    })
-    if (found.size !== snapshotFileSize(snapshot.bytes))
-      throw corruptionError(location, `${name} has ${found.size} bytes, not the expected size`)
+  const files = new SnapshotFiles(parts)
+  const corruption = snapshot && (await findCorruption(location, snapshot))
+  if (snapshot !== null && corruption !== null) {
+    if (!(await hasReserve(location, snapshot))) throw corruption
+    await files.remove(snapshot)
+    await manifest.update({ snapshot: null })
   }
-  return new SnapshotManager<SnapshotInfo>(new SnapshotFiles(parts), snapshot)
+  return new SnapshotManager<SnapshotInfo>(files, manifest.content.snapshot)
+}
+
+async function findCorruption(
+  location: string,
+  { file, bytes }: SnapshotInfo,
+): Promise<StorageError | null> {
+  const name = snapshotName(file)
+  const found = await stat(join(location, name)).catch(ignoreMissing)
+  if (found === null) return missingSnapshotError(location, name)
+  if (found.size === snapshotFileSize(bytes)) return null
+  return corruptionError(location, `${name} has ${found.size} bytes, not the expected size`)
 }
 
 /** Stores each snapshot in its own file. Updating the manifest commits the snapshot. */
@@ -75,7 +78,6 @@ class SnapshotFiles implements SnapshotMedium<SnapshotInfo> {
     const { location, fsync, waitForSpace, onError } = this.#parts
     const file = this.#nextFile++
     const name = snapshotName(file)
-    const reserve = join(location, RESERVE_FILE)
     await removeUnused(location, RESERVE_FILE, onError)
     const handle = await this.#open(name, 'w')
     const writer = new SnapshotFileWriter({
@@ -88,16 +90,17 @@ class SnapshotFiles implements SnapshotMedium<SnapshotInfo> {
       },
       sync: async () => (fsync ? await syncFile(handle) : undefined),
     })
-    const finish = async (): Promise<void> => {
+    const finish = async (snapshot: SnapshotInfo): Promise<SnapshotInfo> => {
       await writer.finish()
       await handle.close()
-      if (isDisposable) await writeFile(reserve, randomBytes(RESERVE_BYTES), { mode: 0o600 })
+      if (isDisposable) await writeReserve(location, snapshot)
       if (fsync)
         await retryOnExhaustion(waitForSpace, () => syncDirectory(location), lacksDescriptors)
+      return snapshot
     }
     return {
       add: (chunk) => attempt(location, () => writer.add(chunk), name),
-      finish: (committed) => attempt(location, finish, name).then(() => ({ file, ...committed })),
+      finish: (committed) => attempt(location, () => finish({ file, ...committed }), name),
       discard: async () => {
         await writer.settled()
         await handle.close()

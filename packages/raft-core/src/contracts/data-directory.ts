@@ -58,13 +58,9 @@ export function lostDataError(location: string): StorageError {
 }
 
 /** @internal */
-export function missingSnapshotError(
-  location: string,
-  name: string,
-  cause?: unknown,
-): StorageError {
+export function missingSnapshotError(location: string, name: string): StorageError {
   const what = `${name} is missing (do not copy another member's file, which has other data even if its name and size match)`
-  return corruptionError(location, what, cause)
+  return corruptionError(location, what)
 }
 
 /** @internal */
