@@ -114,6 +114,11 @@ export class Database {
     }
   }
 
+  /** The bytes that a key range occupies in tables, including deleted values, or 0 if that is unknown. */
+  tableBytes({ gte, lt }: KeyRange): Promise<number> {
+    return this.#attempt(async () => (await this.#engine.approximateSize?.(gte, lt)) ?? 0)
+  }
+
   /** Lists the keys in a range, with an optional limit and reverse order. */
   keys(
     range: KeyRange,
@@ -154,8 +159,7 @@ export class Database {
   rewrite(deleted?: KeyRange): Promise<void> {
     const { gte, lt } = deleted ?? ALL_KEYS
     return this.#attempt(async () => {
-      const deletedBytes = deleted && (await this.#engine.approximateSize?.(gte, lt))
-      await this.#space?.check(deletedBytes ?? 0)
+      await this.#space?.check(deleted ? await this.tableBytes(deleted) : 0)
       await this.#engine.compactRange(gte, lt)
     })
   }

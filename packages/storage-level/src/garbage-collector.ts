@@ -35,10 +35,10 @@ export class GarbageCollector {
     if (start === undefined) return
     // Flush the memtable first. LevelDB would otherwise write the data and its tombstones to one table in
     // the lowest level, which a manual compaction skips.
-    await this.#rewriteIfItFits({ gte: start, lt: start })
+    await rewriteIfItFits(this.#database, { gte: start, lt: start })
     for (const range of ranges) this.add(range)
     await this.done()
-    for (const range of ranges) if (!this.#stopping) await this.#rewriteIfItFits(range)
+    for (const range of ranges) if (!this.#stopping) await rewriteIfItFits(this.#database, range)
   }
 
   /** Resolves when all ranges added so far are deleted. */
@@ -50,12 +50,6 @@ export class GarbageCollector {
   async stop(): Promise<void> {
     this.#stopping = true
     await this.#work
-  }
-
-  async #rewriteIfItFits(range: KeyRange): Promise<void> {
-    await this.#database.rewrite(range).catch((error: unknown) => {
-      if (!isDiskFull(error)) throw error
-    })
   }
 
   async #collect(): Promise<void> {
@@ -82,4 +76,11 @@ export class GarbageCollector {
       from = Uint8Array.of(...last, 0)
     }
   }
+}
+
+/** Compacts a range whose keys were all deleted, unless the disk is nearly full. */
+export async function rewriteIfItFits(database: Keyspace, range: KeyRange): Promise<void> {
+  await database.rewrite(range).catch((error: unknown) => {
+    if (!isDiskFull(error)) throw error
+  })
 }

@@ -3,7 +3,7 @@ import type { StatsFs } from 'node:fs'
 import { mkdtemp, readdir, rm, statfs } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
-import { smallVolume } from '@coracle/tooling-test-support'
+import { smallVolume, until } from '@coracle/tooling-test-support'
 import { beforeEach, describe, expect, test, vi } from 'vitest'
 import { CompactionSpace } from '../src/compaction-space.ts'
 import { type SharedLevelStorage, sharedLevelStorage } from '../src/index.ts'
@@ -57,6 +57,16 @@ describe('with a group of 4 MiB, and 2 MiB of free space', () => {
     await other.load()
     await other.append(entries(1, 2))
     expect([await disk.list(), await readdir(location)]).toEqual([['other'], files])
+  })
+
+  test('a postponed compaction runs at the next start that has the space', async () => {
+    await disk.delete('large')
+    await disk.close()
+    expect(space().bavail).toBeLessThan(2 * MIB)
+    vi.mocked(statfs).mockReset()
+    disk = sharedLevelStorage({ location, fsync: false })
+    await disk.list()
+    await until(() => space().bavail > 5 * MIB)
   })
 
   test('a deletion frees the space if it has little to copy', async () => {

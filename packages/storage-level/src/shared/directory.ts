@@ -3,7 +3,7 @@ import { type GroupCatalog, INCOMPLETE_COPY } from '@coracle/raft-core/internal'
 import { type Reader, readHardState } from '@coracle/raft-core/codec'
 import type { Batch, Keyspace } from '../database.ts'
 import { closeAfterError } from '../errors.ts'
-import { GarbageCollector } from '../garbage-collector.ts'
+import { GarbageCollector, rewriteIfItFits } from '../garbage-collector.ts'
 import {
   ANNOTATION_KEYS,
   annotationKey,
@@ -74,7 +74,10 @@ export class SharedDirectory implements GroupCatalog {
         throw database.corruption(`it lists ${groups.length} groups instead of ${count}`)
       const directory = new SharedDirectory(database, writes, groups)
       for (const group of groups) await directory.#removeOrphanedFiles(group)
-      directory.#purge().catch((error: unknown) => database.fail(error))
+      directory.#purging = directory
+        .#purge()
+        .then(() => directory.#compactPostponed())
+        .catch((error: unknown) => database.fail(error))
       return directory
     } catch (error) {
       await closeAfterError(database)
@@ -255,6 +258,17 @@ export class SharedDirectory implements GroupCatalog {
       this.#save(name, PURGED[state as keyof typeof PURGED]),
     )
     await Promise.all(purged.map(({ saved }) => saved))
+  }
+
+  /** Frees the space of groups that were deleted while the disk was too full for a compaction. */
+  async #compactPostponed(): Promise<void> {
+    for (const { number, state } of this.#groups.values()) {
+      if (this.#isClosed) return
+      if (state !== 'deleted' && state !== 'unused') continue
+      const range = dataKeys(number)
+      if ((await this.#database.tableBytes(range)) >= MIN_RECLAIMED_BYTES)
+        await rewriteIfItFits(this.#database, range)
+    }
   }
 
   /**

@@ -39,6 +39,10 @@ export class GroupKeyspace implements Keyspace {
     return this.#parts.database.hasBytes(this.#range(keys), minBytes)
   }
 
+  tableBytes(keys: KeyRange): Promise<number> {
+    return this.#parts.database.tableBytes(this.#range(keys))
+  }
+
   async keys(range: KeyRange, options?: Parameters<Keyspace['keys']>[1]): Promise<Uint8Array[]> {
     const keys = await this.#parts.database.keys(this.#range(range), options)
     return keys.map((key) => key.subarray(this.#parts.prefix.length))
