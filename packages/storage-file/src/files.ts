@@ -1,5 +1,5 @@
 /** File helpers for syncing, atomic replacement, deletion, and handling short reads and writes. */
-import { fsync } from 'node:fs'
+import { existsSync, fsync } from 'node:fs'
 import { open, type FileHandle, rename, rm } from 'node:fs/promises'
 import { dirname, join } from 'node:path'
 import { promisify } from 'node:util'
@@ -128,6 +128,17 @@ export async function removeUnused(
   await removeFile(join(location, name)).catch((cause: unknown) =>
     onError(cleanupError(location, name, cause), { isFatal: false }),
   )
+}
+
+/** Returns a number for a new file. It skips files that could not be deleted, which may not open either. */
+export function findFreeNumber(
+  location: string,
+  first: number,
+  nameOf: (number: number) => string,
+): number {
+  let number = first
+  while (existsSync(join(location, nameOf(number)))) number += 1
+  return number
 }
 
 /** Returns null for the error of a missing file, and throws any other error. */

@@ -4,7 +4,7 @@ import type { StorageError } from '@coracle/raft-core'
 import { corruptionError } from '@coracle/raft-core/internal'
 import type { Disk } from './disk.ts'
 import { attempt, ioFailed } from './errors.ts'
-import { removeFile, syncFile } from './files.ts'
+import { findFreeNumber, removeFile, syncFile } from './files.ts'
 import { hasAmpleSpace } from './full-disk.ts'
 import { syncDirectory } from './sync-directory.ts'
 
@@ -111,7 +111,10 @@ export class LogFiles {
 
   async #create(bytes: number, averageRecordBytes: number): Promise<LogFile> {
     const { location, fsync, disk } = this.#parts
-    const number = this.#nextNumber++
+    const number = findFreeNumber(location, this.#nextNumber, (each) =>
+      formatFileName({ number: each }),
+    )
+    this.#nextNumber = number + 1
     const path = join(location, formatFileName({ number }))
     const handle = await open(path, 'w+', 0o600)
     try {

@@ -14,7 +14,14 @@ import {
   type SnapshotMedium,
 } from '@coracle/raft-core/internal'
 import { attempt, type OnError } from './errors.ts'
-import { ignoreMissing, readFully, removeUnused, syncFile, writeFully } from './files.ts'
+import {
+  findFreeNumber,
+  ignoreMissing,
+  readFully,
+  removeUnused,
+  syncFile,
+  writeFully,
+} from './files.ts'
 import { lacksDescriptors, type WaitForSpace, retryOnExhaustion } from './full-disk.ts'
 import { type Manifest, readManifest, type SnapshotInfo } from './manifest.ts'
 import { hasReserve, RESERVE_FILE, writeReserve } from './reserve.ts'
@@ -76,7 +83,8 @@ class SnapshotFiles implements SnapshotMedium<SnapshotInfo> {
     readonly isDisposable: boolean
   }): Promise<SnapshotDraft<SnapshotInfo>> {
     const { location, fsync, waitForSpace, onError } = this.#parts
-    const file = this.#nextFile++
+    const file = findFreeNumber(location, this.#nextFile, snapshotName)
+    this.#nextFile = file + 1
     const name = snapshotName(file)
     await removeUnused(location, RESERVE_FILE, onError)
     const handle = await this.#open(name, 'w')

@@ -1,5 +1,6 @@
 /** Tests files that cannot be renamed or deleted, because another program has them open. */
-import { rename, rm } from 'node:fs/promises'
+import { mkdir, rename, rm } from 'node:fs/promises'
+import { join } from 'node:path'
 import { Readable } from 'node:stream'
 import { bootstrapMembership, ORIGIN } from '@coracle/raft-core'
 import { expect, test, vi } from 'vitest'
@@ -34,6 +35,21 @@ test('state files wait for busy files on Windows', async () => {
   await files.write('b', chunks())
   await files.remove('a')
   expect(await files.names()).toEqual(['b'])
+})
+
+test.each(['log', 'snapshot'])('a %s file that cannot be deleted is not reused', async (kind) => {
+  await using created = smallStorage(directory.data)
+  await created.load()
+  await created.close()
+  // Like a busy file, a directory can be neither deleted nor opened for writing.
+  await mkdir(join(directory.data, `${kind}-2`))
+  await using storage = smallStorage(directory.data, { onError() {} })
+  await storage.load()
+  const entry = { index: 1, term: 1, type: 'command', data: Buffer.alloc(100_000) } as const
+  await storage.append({ reset: null, entries: [entry], hardState: null })
+  await storage.writeSnapshot(META, chunks())
+  await storage.writeSnapshot(META, chunks())
+  expect(await filesIn(directory.data)).toContain(`${kind}-3`)
 })
 
 test('an unused file that cannot be deleted causes a warning, also at the next start', async () => {
