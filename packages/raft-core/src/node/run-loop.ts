@@ -266,6 +266,7 @@ export class RunLoop<Result> {
       applier: this.#applier,
       lifetime: this.lifetime,
       options: this.#options,
+      unloading: this.#transport.raftGroup?.unloading,
     })
     return this.#backups.stream(options)
   }

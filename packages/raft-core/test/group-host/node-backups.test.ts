@@ -1,8 +1,9 @@
 import { expect, test } from 'vitest'
-import { restoreNode, startNode } from '../../src/index.ts'
-import { Network, virtualTime } from '../shared-transport/network.ts'
+import { restoreNode, type RunningNode, startNode } from '../../src/index.ts'
+import { Network, pass, virtualTime } from '../shared-transport/network.ts'
+import { bytesOf } from '../support/backups.ts'
 import { Disk } from '../support/disk.ts'
-import { text } from '../support/messages.ts'
+import { read, text } from '../support/messages.ts'
 import { ListMachine, TestStorage } from '../support/world.ts'
 import { Hosts } from './hosts.ts'
 
@@ -21,4 +22,28 @@ test("a group's backup restores as a single node, and the reverse", async () => 
   await hosts.at('a').restore('copy', node.backup())
   await hosts.at('a').move('copy', { to: 'b' })
   expect(await hosts.read('b', 'copy')).toEqual(['first', 'second'])
+})
+
+/** Starts a group with one write, which is unloaded after five idle seconds. */
+async function startUnloadingRoom() {
+  const host = (await Hosts.start('a', { unloadAfterMs: 5_000 })).at('a')
+  const node = (await host.create('room', ['a'])).node as RunningNode<string>
+  await node.propose(text('first'))
+  return { host, node }
+}
+
+/** Reads the first chunk of a backup, and returns the rest. */
+async function begin(backup: AsyncIterable<Uint8Array>): Promise<AsyncIterable<Uint8Array>> {
+  const chunks = backup[Symbol.asyncIterator]()
+  await chunks.next()
+  return { [Symbol.asyncIterator]: () => chunks }
+}
+
+test("a group stays loaded until its node's backup has been read", async () => {
+  const { host, node } = await startUnloadingRoom()
+  const rest = await begin(node.backup())
+  await pass(20_000)
+  expect(read(await bytesOf(rest))).toContain('["first"]')
+  await pass(20_000)
+  expect(host.status().unloaded).toBe(1)
 })

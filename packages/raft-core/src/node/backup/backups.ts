@@ -1,3 +1,4 @@
+import type { UnloadContext } from '../../contracts/group-context.ts'
 import type { StoredSnapshot } from '../../contracts/storage.ts'
 import { assert, RaftError } from '../../errors.ts'
 import type { NodeOptions } from '../../options.ts'
@@ -23,6 +24,7 @@ interface Dependencies {
   readonly applier: { readonly isRestoring: boolean }
   readonly lifetime: Pick<Lifetime, 'signal' | 'spawn'>
   readonly options: Pick<NodeOptions, 'tickMs'>
+  readonly unloading: UnloadContext | undefined
 }
 
 interface Reader {
@@ -44,6 +46,7 @@ export class Backups {
 
   constructor(parts: Dependencies) {
     this.#parts = parts
+    parts.unloading?.users.push(() => this.#readers.size > 0)
   }
 
   async *stream({ encode = encodeBackup, ...options }: BackupOptions): AsyncGenerator<Uint8Array> {
