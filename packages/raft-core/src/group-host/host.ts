@@ -321,8 +321,12 @@ export async function startGroupHost<Group extends HostedGroup>(
       checkWaiting(waiting)
       using scope = new AbortScope(signal, waiting.signal)
       try {
-        using _ = await unloading.admit(name, scope.signal)
-        yield* backUpGroup({ context, replicas, name, signal: scope.signal })
+        using hold = await unloading.admit(name, scope.signal)
+        for await (const chunk of backUpGroup({ context, replicas, name, signal: scope.signal })) {
+          // The reader may never return. The node keeps the group loaded until the backup ends or fails.
+          hold[Symbol.dispose]()
+          yield chunk
+        }
       } catch (error) {
         throw withGroup(name, error)
       }

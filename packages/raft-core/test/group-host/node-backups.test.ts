@@ -47,3 +47,14 @@ test("a group stays loaded until its node's backup has been read", async () => {
   await pass(20_000)
   expect(host.status().unloaded).toBe(1)
 })
+
+test('an aborted backup releases its group, even if its reader never returns', async () => {
+  const { host } = await startUnloadingRoom()
+  const controller = new AbortController()
+  await begin(host.backup('room', { signal: controller.signal }))
+  await pass(20_000)
+  expect(host.status().unloaded).toBe(0)
+  controller.abort()
+  await pass(20_000)
+  expect(host.status().unloaded).toBe(1)
+})
