@@ -145,8 +145,8 @@ describe('a backup', () => {
 })
 
 describe('a stalled reader', () => {
-  test('does not delay compaction, and keeps a replaced snapshot for a minute', async () => {
-    await using world = await World.of(['a'], { tickMs: 10_000, keepEntries: 0 })
+  test('does not delay compaction, and keeps a replaced snapshot for ten minutes', async () => {
+    await using world = await World.of(['a'], { tickMs: 100_000, keepEntries: 0 })
     const { node, storage } = world.at('a')
     const readRest = await beginBackup(world)
     await world.tick(10)
@@ -155,7 +155,7 @@ describe('a stalled reader', () => {
     expect([storage.reading, node.status().firstIndex]).toEqual([1, node.status().lastIndex + 1])
     await world.tick()
     expect(storage.reading).toBe(0)
-    await expect(readRest()).rejects.toThrow('was not read for 60000 ms')
+    await expect(readRest()).rejects.toThrow('was not read for 600000 ms')
   })
 
   test('is cancelled after a second if backups keep many replaced snapshots', async () => {
@@ -167,11 +167,27 @@ describe('a stalled reader', () => {
       await world.tick()
       open.push(world.at('a').storage.reading)
     }
-    expect(open).toEqual([1, 2, 0])
+    expect(open).toEqual([1, 2, 2])
   })
 
-  test('has another minute after each chunk', async () => {
-    await using world = await World.of(['a'], { tickMs: 10_000 })
+  test('is cancelled before the readers that have stalled for less time', async () => {
+    await using world = await World.of(['a'], { tickMs: 1_000 })
+    const slow = world.at('a').node.backup()[Symbol.asyncIterator]()
+    await finish(world, slow.next())
+    await replaceSnapshot(world)
+    const readAbandoned = await beginBackup(world)
+    await replaceSnapshot(world)
+    await world.tick(5)
+    await slow.next()
+    await beginBackup(world)
+    await replaceSnapshot(world)
+    await world.tick(5)
+    await expect(readAbandoned()).rejects.toThrow('was not read')
+    expect((await slow.next()).done).toBe(false)
+  })
+
+  test('has another ten minutes after each chunk', async () => {
+    await using world = await World.of(['a'], { tickMs: 100_000 })
     await write(world, 'kept')
     const chunks = world.at('a').node.backup()[Symbol.asyncIterator]()
     const bytes: number[] = []

@@ -9,8 +9,11 @@ import type { BackupOptions, ReadOptions, Waiting } from '../requests.ts'
 import type { StateSnapshots } from '../snapshots/state-snapshots.ts'
 import { encodeBackup } from './backup-format.ts'
 
-/** How long a reader may keep a replaced snapshot on the disk without requesting a chunk. */
-const MAX_STALL_MS = 60_000
+/**
+ * How long a reader may keep a replaced snapshot on the disk without requesting a chunk. A multipart upload
+ * requests none while it sends its parts, which takes minutes on a slow link.
+ */
+const MAX_STALL_MS = 600_000
 /** With more replaced snapshots than this, the shorter limit applies. */
 const MAX_REPLACED = 2
 const SHORT_STALL_MS = 1_000
@@ -70,18 +73,23 @@ export class Backups {
     }
   }
 
-  /** Fails the stalled backups of snapshots before `snapshotIndex`. */
+  /** Fails the stalled backups of snapshots before `snapshotIndex`, starting with the longest stall. */
   tick(snapshotIndex: LogIndex): void {
-    const outdated = [...this.#readers].filter(({ index }) => index < snapshotIndex)
-    const replaced = new Set(outdated.map(({ index }) => index))
-    const limitMs = replaced.size > MAX_REPLACED ? SHORT_STALL_MS : MAX_STALL_MS
-    for (const reader of outdated) {
+    const outdated = this.#readersBefore(snapshotIndex)
+    for (const reader of outdated.sort((a, b) => (b.stalledMs ?? 0) - (a.stalledMs ?? 0))) {
       if (reader.stalledMs === null) continue
       reader.stalledMs += this.#parts.options.tickMs
+      // Each cancellation can free a snapshot, and so spare the remaining readers.
+      const replaced = new Set(this.#readersBefore(snapshotIndex).map(({ index }) => index))
+      const limitMs = replaced.size > MAX_REPLACED ? SHORT_STALL_MS : MAX_STALL_MS
       if (reader.stalledMs < limitMs) continue
       const why = `the backup was not read for ${limitMs} ms, and was cancelled to free disk space`
       reader.scope.abort(new RaftError('UNAVAILABLE', `${why}: discard it, and start another`))
     }
+  }
+
+  #readersBefore(snapshotIndex: LogIndex): Reader[] {
+    return [...this.#readers].filter(({ index }) => index < snapshotIndex)
   }
 
   async #openCurrent(options: ReadOptions & Required<Waiting>): Promise<StoredSnapshot> {
