@@ -204,6 +204,7 @@ export class RunLoop<Result> {
     if (this.#hasRequests() || !this.isOpen || !this.#scheduler.isIdle) return false
     // A snapshot in progress may be blocked by the same disk.
     if (isBlocked(stateOf(this.#raft))) return true
+    if (this.#backups?.needsTicks(this.#snapshots.index)) return false
     return this.#snapshots.isIdle && (this.#raft.leader === null || this.#raft.isIdle)
   }
 

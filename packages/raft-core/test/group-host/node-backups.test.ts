@@ -58,3 +58,13 @@ test('an aborted backup releases its group, even if its reader never returns', a
   await pass(20_000)
   expect(host.status().unloaded).toBe(1)
 })
+
+test('an idle group cancels a stalled backup of a replaced snapshot', async () => {
+  const { host, node } = await startUnloadingRoom()
+  const rest = await begin(host.backup('room'))
+  await node.propose(text('second'))
+  await node.snapshot()
+  await pass(620_000)
+  expect(host.status().unloaded).toBe(1)
+  await expect(bytesOf(rest)).rejects.toThrow('was not read')
+})

@@ -73,6 +73,11 @@ export class Backups {
     }
   }
 
+  /** Whether a backup reads a snapshot before `snapshotIndex`, so that its stalls must be timed. */
+  needsTicks(snapshotIndex: LogIndex): boolean {
+    return this.#readersBefore(snapshotIndex).length > 0
+  }
+
   /** Fails the stalled backups of snapshots before `snapshotIndex`, starting with the longest stall. */
   tick(snapshotIndex: LogIndex): void {
     const outdated = this.#readersBefore(snapshotIndex)
