@@ -53,7 +53,7 @@ export async function runWhileLeader(
       if (isLeading()) await task(term, signal)
     } catch (error) {
       if (isLeading() && !(await isClosing(node))) {
-        leadership.abort(error)
+        leadership.abort(new RaftError('STOPPED', 'the leader task has failed', { cause: error }))
         throw error
       }
     } finally {

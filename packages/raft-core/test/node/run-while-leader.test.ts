@@ -14,7 +14,7 @@ async function lead(world: World, work: () => unknown, options = {}) {
   }
   const outcome = watchOutcome(runWhileLeader(world.at('a').node, task, options))
   await world.settle()
-  return { outcome, aborted: () => signals.map((signal) => signal.aborted) }
+  return { outcome, signals, aborted: () => signals.map((signal) => signal.aborted) }
 }
 
 test('a task runs once per term, until the node stops', async () => {
@@ -85,4 +85,11 @@ test('a task starts only after a read has succeeded', async () => {
   after.mock.calls[0]![1]()
   await world.settle()
   expect(aborted()).toEqual([false])
+})
+
+test("a failed task's remaining work is cancelled with STOPPED", async () => {
+  await using world = await World.of(ids)
+  const cause = new Error('failed')
+  const { signals } = await lead(world, () => Promise.reject(cause))
+  expect(signals[0]?.reason).toMatchObject({ code: 'STOPPED', cause })
 })
