@@ -30,6 +30,10 @@ install_for_windows() (
   for program in node_modules/.bin/{tsc,tsup,turbo,vitest}; do
     printf '@node "%%~dp0%s" %%*\r\n' "$(readlink "$program")" >"$program.cmd"
   done
+  # Wine shows a link as a directory, so this module would compute a wrong workspace root.
+  cd tooling/tasks/node_modules/@coracle && rm tooling-vitest && mkdir tooling-vitest &&
+    cp ../../../vitest/package.json tooling-vitest &&
+    echo "export * from '../../../../vitest/workspace.js'" >tooling-vitest/workspace.js
 )
 
 # in_wine COMMAND...: the PID namespace stops Wine's background processes when the command exits.

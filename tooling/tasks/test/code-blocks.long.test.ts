@@ -105,11 +105,14 @@ test(`code blocks in the manual fit in ${MAX_COLUMNS} columns`, () => {
       const text = readPage(page)
       // Mermaid blocks are rendered as diagrams, so their source width does not matter.
       const diagrams = findBlocks(text, ['mermaid'])
-      return findBlocks(text)
-        .filter((code) => !diagrams.includes(code))
-        .flatMap((code) => code.split('\n'))
-        .filter((line) => line.length > MAX_COLUMNS)
-        .map((line) => `${page}: ${line}`)
+      return (
+        findBlocks(text)
+          .filter((code) => !diagrams.includes(code))
+          .flatMap((code) => code.split('\n'))
+          // No line continuation works in both PowerShell and POSIX shells.
+          .filter((line) => line.length > MAX_COLUMNS && !line.startsWith('npm install '))
+          .map((line) => `${page}: ${line}`)
+      )
     },
   )
   expect(tooLong).toEqual([])

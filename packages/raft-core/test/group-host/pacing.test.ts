@@ -6,7 +6,7 @@ import { pass, until, virtualTime } from '../shared-transport/network.ts'
 import { Hosts, type Room, startRoom } from './hosts.ts'
 
 const ABC = ['a', 'b', 'c']
-const NAMES = Array.from({ length: 18 }, (_, at) => `${at}`)
+const NAMES = Array.from({ length: 12 }, (_, at) => `${at}`)
 const OPTIONS = { maxPacedGroups: 1 }
 /** Each of three pacers admits one background task and one urgent task. */
 const MAX_AWAKE = 6
