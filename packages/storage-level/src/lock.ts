@@ -31,10 +31,12 @@ export interface DirectoryLock {
 
 /** Locks a directory until the lock is released or the thread exits. Rejects with `LOCKED` if it is in use. */
 export async function lockDirectory(location: string): Promise<DirectoryLock> {
-  const release = await acquire(location).catch((cause: NodeJS.ErrnoException) => {
-    if (cause.code === 'EADDRINUSE' || cause.code === 'EAGAIN') throw lockedError(location, cause)
-    const message = `has only the engine's lock, so this process must not copy it or open it twice: ${String(cause)}`
-    process.emitWarning(new StorageError('IO_FAILED', message, { location, cause }))
+  const release = await acquire(location).catch(({ code, message }: NodeJS.ErrnoException) => {
+    // The name of an abstract socket has a null byte, which would make a log look like a binary file.
+    const cause = Object.assign(new Error(message.replace('\0', '@')), { code })
+    if (code === 'EADDRINUSE' || code === 'EAGAIN') throw lockedError(location, cause)
+    const warning = `has only the engine's lock, so this process must not copy it or open it twice: ${String(cause)}`
+    process.emitWarning(new StorageError('IO_FAILED', warning, { location, cause }))
     return releaseNothing
   })
   let manifest: string | null = null

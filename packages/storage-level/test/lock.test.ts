@@ -3,6 +3,7 @@ import { cp, mkdir, mkdtemp, rm, symlink } from 'node:fs/promises'
 import { Server } from 'node:net'
 import { type as systemName, tmpdir } from 'node:os'
 import { join } from 'node:path'
+import { inspect } from 'node:util'
 import { ClassicLevel } from 'classic-level'
 import { afterEach, beforeEach, expect, test, vi } from 'vitest'
 import { levelStorage, sharedLevelStorage } from '../src/index.ts'
@@ -43,6 +44,13 @@ test('a directory stays locked after its process has tried to open it again, and
   await cp(location, join(root, 'copy'), { recursive: true })
   await (await load(join(root, 'copy'))).close()
   expect(await openInOtherProcess(location)).toBe('LOCKED')
+})
+
+test('the error for a locked directory prints no null byte', async () => {
+  await using _ = await load()
+  const printed = await load().catch(inspect)
+  expect(printed).toContain('LOCKED')
+  expect(printed).not.toContain('\0')
 })
 
 test('a shared directory is locked for another copy of the package that uses a symbolic link', async () => {
