@@ -19,7 +19,7 @@ export function checkComplete({ hardState }: Stored, name: string): void {
   if (hardState.commitIndex !== INCOMPLETE_COPY) return
   throw new RaftError(
     'WRONG_STORAGE',
-    `${name} is an incomplete copy, and was not changed: delete it, and run copyStorage again ` +
+    `${name} is an incomplete copy, and was not changed: delete it. Then run copyStorage again ` +
       'from the original storage, or repeat the restore or the import',
   )
 }
