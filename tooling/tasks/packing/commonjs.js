@@ -5,7 +5,7 @@
  * The `cjs` directory mirrors `dist`, including declarations. A nested package.json marks it as
  * CommonJS, so file names and relative imports stay the same.
  */
-import { cpSync, writeFileSync } from 'node:fs'
+import { cpSync, existsSync, writeFileSync } from 'node:fs'
 import { isBuiltin } from 'node:module'
 import { join, resolve } from 'node:path'
 import { build } from 'esbuild'
@@ -68,7 +68,9 @@ function bundleOnlyEsmDependencies(folder) {
   const hasOnlyEsm = (specifier) => {
     if (isBuiltin(specifier) || /^(\.|@coracle\/)/.test(specifier)) return false
     const [name] = /^(@[^/]+\/)?[^/]+/.exec(specifier)
-    const { type, exports } = readManifest(join(folder, 'node_modules', name))
+    // With pnpm's `hoisted` layout, dependencies are in the workspace root.
+    const installed = [folder, '.'].map((each) => join(each, 'node_modules', name)).find(existsSync)
+    const { type, exports } = readManifest(installed)
     return type === 'module' && !JSON.stringify(exports ?? {}).includes('"require"')
   }
   return {
