@@ -17,7 +17,9 @@ let workspace: string
 beforeEach(async () => {
   workspace = await mkdtemp(join(tmpdir(), 'coracle-terminal-'))
   await cp(join(root, 'pnpm-workspace.yaml'), join(workspace, 'pnpm-workspace.yaml'))
-  const manifest = { name: 'terminal', private: true, type: 'module' }
+  // Without a dependency, pnpm would have nothing to install.
+  const dependencies = { local: `link:${join(root, 'tooling/typescript')}` }
+  const manifest = { name: 'terminal', private: true, type: 'module', dependencies }
   await writeFile(
     join(workspace, 'package.json'),
     JSON.stringify({ ...manifest, scripts: { slow: 'node slow.js' } }),
