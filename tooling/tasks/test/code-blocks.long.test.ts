@@ -5,7 +5,14 @@ import ts from 'typescript'
 import { expect, test } from 'vitest'
 import { findBlocks } from '../markdown.js'
 import { AMBIENT_MODULES, CONTEXTS } from './example-contexts.ts'
-import { folders, installedBy, projectWith, readPage, root } from './example-projects.ts'
+import {
+  folders,
+  installedBy,
+  projectWith,
+  readImportedPages,
+  readPage,
+  root,
+} from './example-projects.ts'
 
 const MAX_COLUMNS = 80
 /**
@@ -55,7 +62,10 @@ function* sourceFiles(page: string): Generator<[string, string]> {
   const context = CONTEXTS.get(page) ?? ''
   const provided = topLevelNames(context)
   yield [`${page}/context.mts`, `${context}\nexport { ${provided.join()} }`]
-  for (const [index, code] of findBlocks(readPage(page), ['ts']).entries()) {
+  const imported = readImportedPages(page)
+    .flatMap((text) => findBlocks(text, ['ts']))
+    .filter((code) => FILE_NAME.test(code))
+  for (const [index, code] of [...findBlocks(readPage(page), ['ts']), ...imported].entries()) {
     const file = FILE_NAME.exec(code)?.[1]
     if (file !== undefined) {
       yield [`${page}/${file}`, code]

@@ -37,3 +37,9 @@ export async function projectWith(names: Iterable<string>): Promise<string> {
   }
   return project
 }
+
+/** Reads the pages whose modules a page imports. It links to them with the module's file name. */
+export function readImportedPages(page: string): string[] {
+  const links = readPage(page).matchAll(/\[`[\w-]+\.mts`\]\(([^)#]+\.md)/g)
+  return [...links].map(([, target = '']) => readPage(join(dirname(page), target)))
+}

@@ -8,7 +8,14 @@ import { freeAddresses, freePorts } from '@coracle/tooling-test-support'
 import { expect, test } from 'vitest'
 import { findBlocks } from '../markdown.js'
 import { stripTypes } from '../strip-types.js'
-import { folders, installedBy, projectWith, readPage, root } from './example-projects.ts'
+import {
+  folders,
+  installedBy,
+  projectWith,
+  readImportedPages,
+  readPage,
+  root,
+} from './example-projects.ts'
 
 interface Example {
   readonly page: string
@@ -67,10 +74,10 @@ function withServer({ code, installed, ...example }: Example): Example {
 
 function examplesOf(page: string): Example[] {
   const text = readPage(page)
-  const installed = installedBy(text)
-  const blocks: string[] = findBlocks(text, ['ts'])
-  const modules = blocks.filter((code) => MODULE.test(code))
-  return blocks
+  const withImports = [text, ...readImportedPages(page)].join('\n')
+  const installed = installedBy(withImports)
+  const modules = findBlocks(withImports, ['ts']).filter((code) => MODULE.test(code))
+  return findBlocks(text, ['ts'])
     .filter((code) => !MODULE.test(code) && PROGRAM.test(code))
     .map((code) => ({ page, code, installed, modules }))
 }
@@ -111,6 +118,7 @@ const SERVICE = 'apps/docs/start/service.md'
 const guides = ['apps/docs/start', 'apps/docs/build']
   .flatMap((part) => readdirSync(join(root, part)).map((name) => `${part}/${name}`))
   .filter((page) => page !== REPLICAS && page !== SERVICE)
+  .concat('apps/docs/operate/groups.md', 'apps/docs/operate/group-recovery.md')
 
 test.each(guides.flatMap(examplesOf))(
   'code example number %$ (from $page) prints the documented output',
