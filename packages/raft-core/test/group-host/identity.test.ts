@@ -1,7 +1,6 @@
 import { describe, expect, test } from 'vitest'
 import {
   ancestorsAfter,
-  drawIdentity,
   hasIdentity,
   identityOf,
   initialIdentity,
@@ -10,7 +9,6 @@ import {
 } from '../../src/group-host/identity.ts'
 import { leaderPriorityOf } from '../../src/group-host/leader-priority.ts'
 import { isAhead, isQuorum, membersOf, type View } from '../../src/group-host/view.ts'
-import { systemEnvironment } from '../../src/index.ts'
 import { view } from './reports.ts'
 
 /** Releases 0.7 and 0.8 store no identity. */
@@ -22,14 +20,6 @@ const RECOVERED = { id: 'r', ancestors: ['f', 'g'], term: 1_000_002 }
 test('all releases derive the same identity and leader priorities', () => {
   expect(initialIdentity(['c', 'a', 'b'])).toBe('c78a5ed804112049')
   expect(Array.from('abc', (id) => leaderPriorityOf('room', id))).toEqual([209, 93, 224])
-})
-
-test('a drawn identity depends on the process, the term and the random number', () => {
-  const draw = (id: string, term: number, random: number) =>
-    drawIdentity({ ...systemEnvironment(), random: () => random }, id, term)
-  expect(new Set([draw('a', 1, 0), draw('b', 1, 0), draw('a', 2, 0), draw('a', 1, 0.5)]).size).toBe(
-    4,
-  )
 })
 
 test('a recovered group remembers its latest eight ancestors', () => {

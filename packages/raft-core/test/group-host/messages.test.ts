@@ -1,7 +1,6 @@
 /** Tests how a host treats the Raft messages of a scripted peer. */
 import { describe, expect, test } from 'vitest'
 import type { GroupOptions } from '../../src/group-host/index.ts'
-import { leaderPriorityOf } from '../../src/group-host/leader-priority.ts'
 import type { Heartbeat } from '../../src/messages.ts'
 import { Kind } from '../../src/shared-transport/records.ts'
 import { pass, until } from '../shared-transport/network.ts'
@@ -178,11 +177,9 @@ test.each([1, 2])(
 )
 
 test('only a background start leaves the first election to a preferred member that is up', async () => {
-  const ranked = ['a', 'b'].toSorted(
-    (x, y) => leaderPriorityOf('room', x) - leaderPriorityOf('room', y),
-  )
-  const [other, preferred] = ranked as [string, string]
-  const hosts = await Hosts.startWithRoom('ab', ranked, 1_100)
+  const hosts = await Hosts.startWithRoom('ab', ['a', 'b'], 15_000)
+  const preferred = (await hosts.at('a').describe('room'))!.leader!
+  const other = preferred === 'a' ? 'b' : 'a'
   async function isPatient(id: string, isRequested: boolean, options: Options = {}) {
     let given!: GroupOptions
     await hosts.stop(id)

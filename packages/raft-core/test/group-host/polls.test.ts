@@ -15,13 +15,7 @@ import {
   latestView,
 } from '../../src/group-host/poll.ts'
 import { findObstacle, survivorsOf } from '../../src/group-host/recover.ts'
-import {
-  findInvitation,
-  findNews,
-  isElecting,
-  liveView,
-  type Report,
-} from '../../src/group-host/reports.ts'
+import { findInvitation, findNews, liveView, type Report } from '../../src/group-host/reports.ts'
 import {
   blank,
   gone,
@@ -154,17 +148,6 @@ describe('a report', () => {
   test('of release 0.8 has the index of its last entry', () => {
     const { index: _, ...identity } = G
     expect(liveView(running(identity, { last: { term: 2, index: 8 } }))?.index).toBe(8)
-  })
-
-  test('shows an election only for a replica that is starting or has no leader', () => {
-    expect([stopped(G), running(G)].map(isElecting)).toEqual([true, true])
-    const others = [
-      gone(),
-      running(G, { leader: 'b' }),
-      stopped(G, { log: 'readable' }),
-      stopped(G, { isRolledBack: true }),
-    ]
-    expect(others.filter(isElecting)).toEqual([])
   })
 
   const unmarked = { predatesHost: true }

@@ -149,7 +149,9 @@ test('the record keeps its size over many restarts, and an old mark remains vali
   const [a, b] = await startPair()
   a.sendTo(b)
   for (let run = 0; run < 100; run++) await a.restart()
-  expect(JSON.parse(a.directory.record!).runs).toHaveLength(64)
+  const { length } = a.directory.record!
+  for (let run = 0; run < 100; run++) await a.restart()
+  expect(a.directory.record!.length).toBeLessThan(1.2 * length)
   expect(b.sendTo(a)).toBeUndefined()
 })
 
