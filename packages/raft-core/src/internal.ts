@@ -70,4 +70,4 @@ export {
   SnapshotManager,
   type SnapshotMedium,
 } from './storage/snapshot-manager.ts'
-export { checkGroupName } from './shared-transport/records.ts'
+export { checkGroupName } from './shared-transport/packets.ts'

@@ -14,7 +14,7 @@ export interface HostContext<Group extends HostedGroup> {
     GroupHostOptions<Group>,
     'start' | 'deleteState' | 'unloadAfterMs' | 'maxLoadedGroups'
   >
-  readonly nodeOptions: SharedTransport['nodeOptions']
+  readonly network: Pick<SharedTransport, 'nodeOptions'>
   readonly shared: SharedState
   readonly disk: GroupDisk
   readonly catalog: GroupCatalog

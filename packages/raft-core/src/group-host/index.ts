@@ -3,7 +3,7 @@
  *
  * @packageDocumentation
  */
-export { startGroupHost } from './host.ts'
+export { startGroupHost } from './start.ts'
 export type {
   GroupDescription,
   GroupHostOptions,
@@ -21,5 +21,5 @@ export type {
   StartedGroupHost,
 } from './contract.ts'
 export type { GroupDisk } from '../contracts/group-catalog.ts'
-export { checkGroupName } from '../shared-transport/records.ts'
+export { checkGroupName } from '../shared-transport/packets.ts'
 export { processOf } from '../shared-transport/replica-id.ts'

@@ -45,7 +45,7 @@ export class Agreements {
     this.#byRoute.clear()
   }
 
-  /** Whether the member is paused, and its `wake` record would arrive. */
+  /** Whether the member is paused, and its `wake` packet would arrive. */
   holds(id: NodeId): boolean {
     const route = this.#routes.get(id)
     const agreement = route && this.#byRoute.get(route)

@@ -8,14 +8,7 @@ import type { NodeId } from '../types.ts'
 import type { Warn } from '../warnings.ts'
 import type { GroupTransport, SharedState } from './group-transport.ts'
 import { checkPaused, type Link, type Route, sendHeartbeat, sendHello } from './links.ts'
-import {
-  decodeRecords,
-  encodeRecord,
-  type GroupRecord,
-  Kind,
-  NO_STAMP,
-  readTrailer,
-} from './records.ts'
+import { decodePackets, encodePacket, type Packet, Kind, NO_STAMP, readTrailer } from './packets.ts'
 import { formatReplicaId } from './replica-id.ts'
 
 /** A group that a peer has contacted, and that is not running in this process. */
@@ -47,7 +40,7 @@ export interface Listener {
   onNeeded?(name: string, generation: number, need: Need): boolean
   /** Returns false to drop an envelope with this stamp. */
   checkStamp?(from: NodeId, stamp: Uint8Array): boolean
-  onHostRecord?(from: NodeId, group: string, body: Uint8Array): void
+  onHostPacket?(from: NodeId, group: string, body: Uint8Array): void
 }
 
 const NEEDS = new Map<number, Need>([
@@ -84,12 +77,12 @@ export class Dispatcher implements TransportHandlers {
         'it runs a node without groups. Check its address, or give it a shared transport',
       )
     try {
-      const records = decodeRecords(message.groups)
-      const trailer = readTrailer(records)
+      const packets = decodePackets(message.groups)
+      const trailer = readTrailer(packets)
       if (this.#listener.checkStamp?.(from, trailer?.stamp ?? NO_STAMP) === false) return
       const link = this.#shared.links.get(from)
       if (link?.monitor.noteSession(trailer)) checkPaused(link)
-      for (const record of records) this.#receive(record, from, link)
+      for (const packet of packets) this.#receive(packet, from, link)
       if (trailer && message.urgent && link?.monitor.noteWakes(trailer.wakes)) checkPaused(link)
     } catch (error) {
       if (!(error instanceof CodecError)) throw error
@@ -98,9 +91,9 @@ export class Dispatcher implements TransportHandlers {
   }
 
   readonly onSnapshot = async (offer: InstallSnapshot, open: OpenSnapshot): Promise<void> => {
-    const [record] = decodeRecords(offer.groups ?? new Uint8Array())
-    const message = record && decodeMessage(record.body, this.#endsOf(record, offer.from))
-    const group = record && this.#receiverOf(record)
+    const [packet] = decodePackets(offer.groups ?? new Uint8Array())
+    const message = packet && decodeMessage(packet.body, this.#endsOf(packet, offer.from))
+    const group = packet && this.#receiverOf(packet)
     if (group === undefined || message?.type !== 'install-snapshot' || !group.admits(message))
       throw new RaftError('UNAVAILABLE', 'the snapshot does not belong to a running group')
     await group.receiveSnapshot(message, open)
@@ -142,71 +135,71 @@ export class Dispatcher implements TransportHandlers {
     for (const route of link.routes) if (!route.pausing?.isPaused) sendHello(route)
   }
 
-  #receive(record: GroupRecord, from: NodeId, link: Link | undefined): void {
-    const { kind, group, body } = record
+  #receive(packet: Packet, from: NodeId, link: Link | undefined): void {
+    const { kind, group, body } = packet
     if (kind === Kind.mark) {
       const bytes = new Reader(body).u64()
       if (bytes === 0 && this.#shared.isClosing) return
-      return link?.outbox.sendControl(encodeRecord(Kind.echo, '', bytes))
+      return link?.outbox.sendControl(encodePacket(Kind.echo, '', bytes))
     }
     if (kind === Kind.echo) {
       if (link?.monitor.noteReply()) checkPaused(link)
       return link?.outbox.acknowledge(new Reader(body).u64())
     }
-    if (kind === Kind.host) return this.#listener.onHostRecord?.(from, group, body)
+    if (kind === Kind.host) return this.#listener.onHostPacket?.(from, group, body)
     if (kind === Kind.wake && link !== undefined) link.monitor.wakesReceived += 1
-    if (kind !== Kind.trailer) this.#deliver(record, from, link)
+    if (kind !== Kind.trailer) this.#deliver(packet, from, link)
   }
 
-  #deliver(record: GroupRecord, process: NodeId, link: Link | undefined): void {
-    const { kind, body } = record
-    const ends = this.#endsOf(record, process)
+  #deliver(packet: Packet, process: NodeId, link: Link | undefined): void {
+    const { kind, body } = packet
+    const ends = this.#endsOf(packet, process)
     const { from } = ends
-    const receiver = this.#receiverOf(record)
+    const receiver = this.#receiverOf(packet)
     const handlers = receiver?.handlers
     // The transport of a node that has left stays open while its last write is pending.
     if (!receiver || !handlers || receiver.pausing?.hasLeft)
-      return this.#answerForStopped(record, process, link)
+      return this.#answerForStopped(packet, process, link)
     const route = receiver.routeTo(from)
     if (route !== undefined) notePresence(route, kind)
     if (kind === Kind.message) {
       const message = decodeOwned(body, ends)
       if (message === null || message.type === 'install-snapshot') return
-      if (!receiver.admits(message)) return this.#reportStopped(record, process, message)
+      if (!receiver.admits(message)) return this.#reportStopped(packet, process, message)
       receiver.pausing?.noteMessage(message)
       handlers.onMessage(message)
     } else if (kind === Kind.absent) {
       handlers.onUnreachable(from)
       handlers.onDown?.(from)
     } else if (kind === Kind.hello || kind === Kind.present) {
-      if (kind === Kind.hello) reply(link, record, Kind.present)
+      if (kind === Kind.hello) reply(link, packet, Kind.present)
       if (kind === Kind.hello && route !== undefined) receiver.pausing?.noteStart(route)
       handlers.onUp?.(from)
-    } else if (route !== undefined) receiver.pausing?.handleRecord(route, kind, body)
+    } else if (route !== undefined) receiver.pausing?.handlePacket(route, kind, body)
   }
 
-  #answerForStopped(record: GroupRecord, process: NodeId, link: Link | undefined): void {
-    const { kind, group, body, generations } = record
+  #answerForStopped(packet: Packet, process: NodeId, link: Link | undefined): void {
+    const { kind, group, body, generations } = packet
     const need = NEEDS.get(kind)
     if (need === undefined) return
-    if (need === 'soon') reply(link, record, Kind.absent)
-    if (this.#listener.onNeeded?.(group, generations.to, need)) reply(link, record, Kind.deferred)
-    const message = kind === Kind.message && decodeMessage(body, this.#endsOf(record, process))
-    if (message) this.#reportStopped(record, process, message)
+    if (need === 'soon') reply(link, packet, Kind.absent)
+    if (this.#listener.onNeeded?.(group, generations.to, need)) reply(link, packet, Kind.deferred)
+    const message = kind === Kind.message && decodeMessage(body, this.#endsOf(packet, process))
+    if (message) this.#reportStopped(packet, process, message)
   }
 
-  /** A record for an earlier or later generation never reaches the running replica. */
-  #receiverOf({ group, generations }: GroupRecord): GroupTransport | undefined {
+  /** A packet for an earlier or later generation never reaches the running replica. */
+  #receiverOf({ group, generations }: Packet): GroupTransport | undefined {
     const running = this.#shared.running.get(group)
     return (running?.generation ?? 0) === generations.to ? running : undefined
   }
 
-  #endsOf({ generations }: GroupRecord, from: NodeId): Ends {
+  #endsOf({ generations }: Packet, from: NodeId): Ends {
     const to = formatReplicaId(this.#shared.id, generations.to)
     return { from: formatReplicaId(from, generations.from), to }
   }
 
-  #reportStopped({ group: name, generations }: GroupRecord, from: NodeId, message: Message): void {
+  #reportStopped({ group: name, generations }: Packet, from: NodeId, message: Message): void {
     const mayCreate = allowsCreation(message)
     if (mayCreate === null) return
     const nowMs = this.#shared.environment.now()
@@ -228,12 +221,12 @@ export class Dispatcher implements TransportHandlers {
   }
 }
 
-function reply(link: Link | undefined, { group, generations }: GroupRecord, kind: Kind): void {
+function reply(link: Link | undefined, { group, generations }: Packet, kind: Kind): void {
   const reversed = { from: generations.to, to: generations.from }
-  link?.outbox.sendControl(encodeRecord(kind, group, undefined, reversed))
+  link?.outbox.sendControl(encodePacket(kind, group, undefined, reversed))
 }
 
-/** Records what the kind of a record shows about its sender. */
+/** Records what the kind of a packet shows about its sender. */
 function notePresence(route: Route, kind: number): void {
   if (kind === Kind.absent) route.isAbsent = true
   else if (kind === Kind.deferred) {

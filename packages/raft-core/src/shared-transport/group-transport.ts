@@ -12,7 +12,7 @@ import { AbortScope, unlessAborted } from '../waiting.ts'
 import { type Links, type Listing, type Route, sendHello } from './links.ts'
 import type { Pacer } from './pacer.ts'
 import { Pausing } from './pausing.ts'
-import { checkGroupName, encodeRecord, Kind, OVERHEAD_BYTES, snapshotEnvelope } from './records.ts'
+import { checkGroupName, encodePacket, Kind, OVERHEAD_BYTES, snapshotEnvelope } from './packets.ts'
 import { formatReplicaId, parseReplicaId } from './replica-id.ts'
 import { type Slot, SnapshotScheduler } from './snapshot-scheduler.ts'
 
@@ -117,14 +117,14 @@ export class GroupTransport implements Transport, Closable {
     const route = this.#routes.get(message.to)
     if (route === undefined || route.link.id === this.#shared.id) return
     route.hasSent = route.link.hasSent = true
-    let record: Uint8Array
+    let packet: Uint8Array
     try {
-      record = encodeRecord(Kind.message, this.#name, message, route.generations)
+      packet = encodePacket(Kind.message, this.#name, message, route.generations)
     } catch {
       // As in the network transports, an invalid message counts as lost.
       return route.onLost()
     }
-    this.#send(route, record, isBulkMessage(message))
+    this.#send(route, packet, isBulkMessage(message))
   }
 
   async sendSnapshot(
@@ -185,11 +185,11 @@ export class GroupTransport implements Transport, Closable {
     if (this.#handlers === null) return
     this.pausing?.noteStop()
     for (const route of this.#routes.values()) {
-      // The process stays connected, so only this record lets the peers fail over immediately.
+      // The process stays connected, so only this packet lets the peers fail over immediately.
       if (route.link.id !== this.#shared.id && !this.pausing?.hasLeft)
         this.#send(
           route,
-          encodeRecord(Kind.absent, this.#name, undefined, route.generations),
+          encodePacket(Kind.absent, this.#name, undefined, route.generations),
           false,
         )
       this.#remove(route)
@@ -211,7 +211,7 @@ export class GroupTransport implements Transport, Closable {
       routes: this.#routes,
       isHosted: this.generation !== null,
       send: ({ link, generations }, kind, body) =>
-        link.outbox.sendControl(encodeRecord(kind, name, body, generations)),
+        link.outbox.sendControl(encodePacket(kind, name, body, generations)),
     })
     return this.pausing
   }
@@ -227,10 +227,10 @@ export class GroupTransport implements Transport, Closable {
   }
 
   /** A group's members are alike, so the local handlers show whether the peer accepts reordering. */
-  #send(route: Route, record: Uint8Array, isBulk: boolean): void {
+  #send(route: Route, packet: Uint8Array, isBulk: boolean): void {
     const { outbox } = route.link
-    if (isBulk || route.handlers.acceptsReordering !== true) outbox.sendBulk(route, record)
-    else outbox.sendControl(record)
+    if (isBulk || route.handlers.acceptsReordering !== true) outbox.sendBulk(route, packet)
+    else outbox.sendControl(packet)
   }
 
   #list(id: NodeId, listing: Listing, handlers: TransportHandlers): void {
@@ -255,7 +255,7 @@ export class GroupTransport implements Transport, Closable {
       pausing: this.pausing,
       handlers,
       listing,
-      records: [],
+      packets: [],
       bytes: 0,
       onLost: () => later(() => handlers.onUnreachable(id)),
       hasSent: false,

@@ -4,7 +4,7 @@ import type { Environment } from '../environment.ts'
 import type { NodeId, Peer } from '../types.ts'
 import { type Backlog, BacklogBudget, Outbox } from './outbox.ts'
 import { PeerMonitor } from './peer-monitor.ts'
-import { encodeRecord, envelope, type Generations, Kind, writeTrailer } from './records.ts'
+import { encodePacket, envelope, type Generations, Kind, writeTrailer } from './packets.ts'
 import { type Slot, SnapshotScheduler, type TransferHistory } from './snapshot-scheduler.ts'
 
 /** How long an address must fail before the next one is tried, if groups disagree about it. */
@@ -36,9 +36,9 @@ export interface Route extends Backlog, TransferHistory {
   listing: Listing
   /** Whether the group has sent a message since it was last told of a loss. */
   hasSent: boolean
-  /** True from the peer's `absent` record until a record from its node. */
+  /** True from the peer's `absent` packet until a packet from its node. */
   isAbsent: boolean
-  /** The link's `losses` at the peer's `deferred` record, or null after a record from its node. */
+  /** The link's `losses` at the peer's `deferred` packet, or null after a packet from its node. */
   deferredAt: number | null
   slot: Slot | null
   isSendingSnapshot: boolean
@@ -72,12 +72,12 @@ interface Dependencies {
 
 /** The heartbeat between processes is a `mark`, which release 0.7 also answers. */
 export function sendHeartbeat({ outbox }: Link): void {
-  outbox.sendControl(encodeRecord(Kind.mark, '', 0))
+  outbox.sendControl(encodePacket(Kind.mark, '', 0))
 }
 
 /** Asks whether the peer runs the group. */
 export function sendHello({ link, group, generations }: Route): void {
-  link.outbox.sendControl(encodeRecord(Kind.hello, group, undefined, generations))
+  link.outbox.sendControl(encodePacket(Kind.hello, group, undefined, generations))
 }
 
 /** Lets the paused groups react to a change of the link's monitor. */
@@ -179,10 +179,10 @@ export class Links {
       budget: this.budget,
       windowBytes: maxInflightBytes,
       maxMessageBytes: transport.maxMessageBytes ?? Infinity,
-      send(records, isBulk) {
+      send(packets, isBulk) {
         const { session, wakesSent: wakes } = monitor
-        writeTrailer(records, { session, wakes, stamp: stampFor(id) })
-        transport.send(envelope(ownId, id, records.finish(), isBulk))
+        writeTrailer(packets, { session, wakes, stamp: stampFor(id) })
+        transport.send(envelope(ownId, id, packets.finish(), isBulk))
       },
     })
     const link: Link = {

@@ -1,19 +1,19 @@
 import { Writer } from '../codec/bytes.ts'
 import { type Environment, runAfter } from '../environment.ts'
-import { encodeRecord, Kind, OVERHEAD_BYTES } from './records.ts'
+import { encodePacket, Kind, OVERHEAD_BYTES } from './packets.ts'
 
-/** The target size of an envelope. A larger record is sent by itself. */
+/** The target size of an envelope. A larger packet is sent by itself. */
 const ENVELOPE_BYTES = 128 << 10
 /** How much a group may send in one round while other groups are waiting. */
 const QUANTUM_BYTES = 64 << 10
 /** How often a blocked outbox asks for an acknowledgement, in case an earlier one was lost. */
 const PROBE_MS = 200
 
-/** One group's bulk records that wait for the window to one peer. */
+/** One group's bulk packets that wait for the window to one peer. */
 export interface Backlog {
-  readonly records: Uint8Array[]
+  readonly packets: Uint8Array[]
   bytes: number
-  /** Called after the records were dropped. */
+  /** Called after the packets were dropped. */
   readonly onLost: () => void
 }
 
@@ -32,24 +32,24 @@ export class BacklogBudget {
   }
 
   /** At the limit, drops the largest backlog, so that a flooding group loses only its own messages. */
-  push(backlog: Backlog, record: Uint8Array): void {
-    while (this.#bytes > 0 && this.#bytes + record.length > this.#maxBytes) {
+  push(backlog: Backlog, packet: Uint8Array): void {
+    while (this.#bytes > 0 && this.#bytes + packet.length > this.#maxBytes) {
       const largest = [...this.#backlogs].reduce((a, b) => (b.bytes > a.bytes ? b : a))
       this.clear(largest)
       largest.onLost()
     }
-    backlog.records.push(record)
-    this.#resize(backlog, record.length)
+    backlog.packets.push(packet)
+    this.#resize(backlog, packet.length)
   }
 
   shift(backlog: Backlog): Uint8Array | undefined {
-    const record = backlog.records.shift()
-    this.#resize(backlog, -(record?.length ?? 0))
-    return record
+    const packet = backlog.packets.shift()
+    this.#resize(backlog, -(packet?.length ?? 0))
+    return packet
   }
 
   clear(backlog: Backlog): void {
-    backlog.records.length = 0
+    backlog.packets.length = 0
     this.#resize(backlog, -backlog.bytes)
   }
 
@@ -66,20 +66,20 @@ interface Dependencies {
   readonly budget: BacklogBudget
   readonly windowBytes: number
   readonly maxMessageBytes: number
-  readonly send: (records: Writer, isBulk: boolean) => void
+  readonly send: (packets: Writer, isBulk: boolean) => void
 }
 
 /**
- * Collects the records for one peer, and sends those of an event-loop iteration together.
+ * Collects the packets for one peer, and sends those of an event-loop iteration together.
  *
  * The transport's own queue is first in, first out, so a flooding group could delay all others. At most
- * `windowBytes` of bulk records are therefore unacknowledged. The rest wait here, and are sent round-robin.
+ * `windowBytes` of bulk packets are therefore unacknowledged. The rest wait here, and are sent round-robin.
  */
 export class Outbox {
   readonly #parts: Dependencies
   readonly #envelopeBytes: number
   readonly #pending = { control: new Writer(), bulk: new Writer() }
-  /** The backlogs that may have records, in round-robin order. */
+  /** The backlogs that may have packets, in round-robin order. */
   readonly #waiting = new Set<Backlog>()
   #sentBytes = 0
   #markedBytes = 0
@@ -92,15 +92,15 @@ export class Outbox {
     this.#envelopeBytes = Math.min(ENVELOPE_BYTES, parts.maxMessageBytes - OVERHEAD_BYTES)
   }
 
-  /** Copies the record, and sends it on the control connection. */
-  sendControl(record: Uint8Array): void {
-    this.#append('control', record)
+  /** Copies the packet, and sends it on the control connection. */
+  sendControl(packet: Uint8Array): void {
+    this.#append('control', packet)
   }
 
-  /** Copies the record, and sends it on the bulk connection when the window allows. */
-  sendBulk(backlog: Backlog, record: Uint8Array): void {
-    if (this.#waiting.size === 0 && this.#isWindowOpen) return this.#appendBulk(record)
-    this.#parts.budget.push(backlog, record.slice())
+  /** Copies the packet, and sends it on the bulk connection when the window allows. */
+  sendBulk(backlog: Backlog, packet: Uint8Array): void {
+    if (this.#waiting.size === 0 && this.#isWindowOpen) return this.#appendBulk(packet)
+    this.#parts.budget.push(backlog, packet.slice())
     this.#waiting.add(backlog)
     this.#keepProbing()
   }
@@ -131,15 +131,15 @@ export class Outbox {
     return this.#sentBytes - this.#acknowledgedBytes < this.#parts.windowBytes
   }
 
-  #appendBulk(record: Uint8Array): void {
-    this.#append('bulk', record)
-    this.#sentBytes += record.length
+  #appendBulk(packet: Uint8Array): void {
+    this.#append('bulk', packet)
+    this.#sentBytes += packet.length
     if (4 * (this.#sentBytes - this.#markedBytes) >= this.#parts.windowBytes) this.#mark()
   }
 
   #mark(): void {
     this.#markedBytes = this.#sentBytes
-    this.#append('bulk', encodeRecord(Kind.mark, '', this.#sentBytes))
+    this.#append('bulk', encodePacket(Kind.mark, '', this.#sentBytes))
   }
 
   #keepProbing(): void {
@@ -151,9 +151,9 @@ export class Outbox {
     })
   }
 
-  #append(lane: 'control' | 'bulk', record: Uint8Array): void {
-    if (this.#pending[lane].length + record.length > this.#envelopeBytes) this.#flush(lane)
-    this.#pending[lane].raw(record)
+  #append(lane: 'control' | 'bulk', packet: Uint8Array): void {
+    if (this.#pending[lane].length + packet.length > this.#envelopeBytes) this.#flush(lane)
+    this.#pending[lane].raw(packet)
     if (this.#isFlushScheduled) return
     this.#isFlushScheduled = true
     this.#parts.environment.schedule(() => {
@@ -168,9 +168,9 @@ export class Outbox {
   }
 
   #flush(lane: 'control' | 'bulk'): void {
-    const records = this.#pending[lane]
-    if (records.length === 0) return
-    this.#pending[lane] = new Writer(Math.min(records.length, this.#envelopeBytes) + OVERHEAD_BYTES)
-    this.#parts.send(records, lane === 'bulk')
+    const packets = this.#pending[lane]
+    if (packets.length === 0) return
+    this.#pending[lane] = new Writer(Math.min(packets.length, this.#envelopeBytes) + OVERHEAD_BYTES)
+    this.#parts.send(packets, lane === 'bulk')
   }
 }

@@ -17,12 +17,13 @@
 import { Reader, Writer } from '../codec/bytes.ts'
 import type { ActivityListener, GroupMember } from '../contracts/group-context.ts'
 import { type Environment, runAfter } from '../environment.ts'
+import { assert } from '../errors.ts'
 import type { Message, PreVote } from '../messages.ts'
 import type { NodeId } from '../types.ts'
 import { Agreements } from './agreements.ts'
 import type { Route } from './links.ts'
 import type { Pacer } from './pacer.ts'
-import { Kind } from './records.ts'
+import { Kind } from './packets.ts'
 
 /** Every voter campaigns within this many election timeouts. */
 const CAMPAIGN_TIMEOUTS = 3
@@ -137,7 +138,7 @@ export class Pausing implements ActivityListener {
     if (leader === from || !this.#agreements.areSufficient()) this.#wakeFor(route)
   }
 
-  /** The host may have left the first election to a member that cannot win it (group-host/run.ts). */
+  /** The host may have left the first election to a member that cannot win it (group-host/replicas/run.ts). */
   #replaceCandidate({ lastLog }: PreVote): void {
     const { member, isHosted } = this.#parts
     if (
@@ -156,7 +157,7 @@ export class Pausing implements ActivityListener {
     if (this.#agreements.setConfirmed(route, false)) this.checkMembers(true)
   }
 
-  handleRecord(route: Route, kind: number, body: Uint8Array): void {
+  handlePacket(route: Route, kind: number, body: Uint8Array): void {
     if (kind === Kind.wake) this.#offer = null
     if (kind === Kind.wanted) this.#resume()
     else if (kind === Kind.wake && this.#agreements.delete(route)) this.#wakeFor(route)
@@ -328,6 +329,8 @@ export class Pausing implements ActivityListener {
 
   #pause(): void {
     if (this.isPaused) return
+    // `#wake` relies on this.
+    assert(this.#quietTicks > 0, 'only a quiet node pauses')
     const { name, pacer, member } = this.#parts
     this.isPaused = true
     this.#isRequested = this.#expectsRequests = false

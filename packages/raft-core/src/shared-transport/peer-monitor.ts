@@ -1,4 +1,4 @@
-import type { Trailer } from './records.ts'
+import type { Trailer } from './packets.ts'
 
 /** The interval of the one heartbeat that two processes exchange for all their groups. */
 export const HEARTBEAT_MS = 200
@@ -16,11 +16,11 @@ export class PeerMonitor {
   isDown = false
   /** Increases whenever the peer restarts. */
   restarts = 0
-  /** Increases whenever a `wake` record from the peer may have been lost, including restarts. */
+  /** Increases whenever a `wake` packet from the peer may have been lost, including restarts. */
   losses = 0
   /** Increases whenever the peer has restarted, or replies again after it was lost. */
   returns = 0
-  /** The numbers of `wake` records. */
+  /** The numbers of `wake` packets. */
   wakesSent = 0
   wakesReceived = 0
   /** Identifies this link, whose counts start at 0. */
@@ -67,7 +67,7 @@ export class PeerMonitor {
     return hasReturned
   }
 
-  /** Called before the records of an envelope. */
+  /** Called before the packets of an envelope. */
   noteSession(trailer: Trailer | null): boolean {
     this.isDown = false
     this.kind = trailer === null ? 'old' : trailer.stamp.length > 0 ? 'host' : 'transport'
@@ -81,7 +81,7 @@ export class PeerMonitor {
     return true
   }
 
-  /** Called after the records of an envelope. The control connection preserves their order. */
+  /** Called after the packets of an envelope. The control connection preserves their order. */
   noteWakes(sent: number): boolean {
     if (sent === this.wakesReceived) return false
     this.wakesReceived = sent

@@ -17,7 +17,7 @@ import { GroupTransport, type SharedState } from './group-transport.ts'
 import { Links } from './links.ts'
 import { Pacer } from './pacer.ts'
 import { HEARTBEAT_MS } from './peer-monitor.ts'
-import { NO_STAMP } from './records.ts'
+import { NO_STAMP } from './packets.ts'
 import { shareEnvironment } from './shared-environment.ts'
 
 export interface SharedTransportOptions {
@@ -166,7 +166,7 @@ export function share(
 
   /** Without groups or a host, nothing needs the timer, which would keep the process alive. */
   function updateHeartbeats(): void {
-    if (closing === null && (running.size > 0 || listener.onHostRecord !== undefined)) {
+    if (closing === null && (running.size > 0 || listener.onHostPacket !== undefined)) {
       stopHeartbeats ??= sharedEnvironment.every(HEARTBEAT_MS, () => links.beat())
       return
     }

@@ -52,7 +52,7 @@ test('many restarts during the absence of a peer are not taken for a rollback', 
   expect([await hosts.read('c', 'room'), hosts.warnings]).toEqual([['first'], []])
 })
 
-test('without marks, a leader that has seen lost entries stops the whole process', async () => {
+test('without write counts, a leader that has seen lost entries stops the whole process', async () => {
   const hosts = await withRoom()
   const leader = (await hosts.at('a').get('room'))!.node.status().leader!
   const victim = ABC.find((id) => id !== leader)!
@@ -65,7 +65,7 @@ test('without marks, a leader that has seen lost entries stops the whole process
   expect(cause?.message).toContain('group "room": its leader has seen entries')
 })
 
-test('a lost directory that no mark reveals does not vote without its data', async () => {
+test('a lost directory that no write count reveals does not vote without its data', async () => {
   const hosts = await withRoom()
   await hosts.stop('b')
   await hosts.write('a', 'room', 'second')

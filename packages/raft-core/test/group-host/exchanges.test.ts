@@ -3,16 +3,16 @@ import { describe, expect, test } from 'vitest'
 import { decodeMembership } from '../../src/codec/records.ts'
 import { stream } from '../../src/conformance/applying.ts'
 import { collect } from '../../src/conformance/check.ts'
-import type { Report } from '../../src/group-host/reports.ts'
-import type { MoveReply } from '../../src/group-host/requests.ts'
-import type { View } from '../../src/group-host/view.ts'
+import type { Report } from '../../src/group-host/rules/reports.ts'
+import type { MoveReply } from '../../src/group-host/peers/requests.ts'
+import type { View } from '../../src/group-host/rules/view.ts'
 import { bootstrapMembership, RaftError } from '../../src/index.ts'
-import { Kind } from '../../src/shared-transport/records.ts'
+import { Kind } from '../../src/shared-transport/packets.ts'
 import { pass, until, virtualTime } from '../shared-transport/network.ts'
 import { membershipEntry, text } from '../support/messages.ts'
 import { ListMachine } from '../support/world.ts'
 import { startRoom } from './hosts.ts'
-import { blank, gone, NONE, peersOf, running, stopped, view } from './reports.ts'
+import { unwritten, gone, NONE, peersOf, running, stopped, view } from './reports.ts'
 import { startMember, startScripted } from './scripted-peer.ts'
 
 const ABC = ['a', 'b', 'c']
@@ -30,12 +30,12 @@ const obeying = (group: View) => (theirs: Report) => {
   return tombstone ? gone({ deleted: [{ ...tombstone, isPending: undefined }] }) : running(group)
 }
 
-describe('an invitation', () => {
+describe('a report that lists the process', () => {
   test.each<[string, Report, string]>([
-    ['a new group', running(blank()), 'abc'],
-    ['a founder that has not started', stopped(blank(), { founders: peersOf('abc') }), 'abc'],
+    ['a new group', running(unwritten()), 'abc'],
+    ['a founder that has not started', stopped(unwritten(), { founders: peersOf('abc') }), 'abc'],
     ['a group that has committed', running(view()), ''],
-    ['a group whose members have changed', running(blank(), { isInitial: false }), ''],
+    ['a group whose members have changed', running(unwritten(), { isInitial: false }), ''],
   ])('of %s starts a replica, which bootstraps only a new group', async (_, report, members) => {
     const { b } = await startScripted()
     expect((await b.tell(report)).replica).toMatchObject({
@@ -44,7 +44,7 @@ describe('an invitation', () => {
     })
   })
 
-  test('passes on the generation, the deletions and the lack of marks', async () => {
+  test('passes on the generation, the deletions and the lack of write counts', async () => {
     const { a, b } = await startScripted()
     const fields = { deleted: [view('b', { id: 'f', cluster: 2 })], predatesHost: true }
     expect(await b.tell(running(view('a~2 b'), {}, fields))).toMatchObject({
@@ -65,8 +65,8 @@ describe('an invitation', () => {
     ['its own group', (own) => own, 0],
     ['a later generation of its own group', (own) => ({ ...own, voters: ['a~1'] }), 1],
     ['another group', () => view(), 1],
-    ['another group that may start again', () => blank(), 0],
-    ['a later generation of a new group', () => blank('a~1 b~1'), 1],
+    ['another group that may start again', () => unwritten(), 0],
+    ['a later generation of a new group', () => unwritten('a~1 b~1'), 1],
   ])('of %s keeps a replica with writes, and warns at most once', async (_, other, warnings) => {
     const { hosts, b, own } = await startMember('a')
     for (let round = 0; round < 2; round++) await b.tell(running(other(own)))
@@ -80,9 +80,13 @@ describe('an invitation', () => {
     ['a voter', running(view()), ['room']],
     ['a voter during another call', running(view(), {}, { claims: ['x'] }), ['room']],
     ['a learner', running(view('b c', { learners: ['a'] })), []],
-    ['a founder after the creation', running(blank()), ['room']],
-    ['a founder during the creation', running(blank('a b'), {}, { claims: ['x'] }), []],
-    ['a founder alongside an awaited process', running(blank(), {}, { claims: ['x'] }), ['room']],
+    ['a founder after the creation', running(unwritten()), ['room']],
+    ['a founder during the creation', running(unwritten('a b'), {}, { claims: ['x'] }), []],
+    [
+      'a founder alongside an awaited process',
+      running(unwritten(), {}, { claims: ['x'] }),
+      ['room'],
+    ],
   ])('as %s lets an old copy run only if it cannot have voted', async (_, report, groups) => {
     const { hosts, a, b } = await startScripted({ allowRollback: true })
     hosts.network.partition('c')
@@ -254,7 +258,7 @@ describe('create', () => {
     await a.create('room', ['a'])
   })
 
-  test('invites only the members before it resolves', async () => {
+  test('contacts only the members before it resolves', async () => {
     const { a, b, c } = await startScripted()
     await a.create('room', ['a', 'b'])
     expect([b, c].map(({ received }) => received.at(-1)?.replica?.peers)).toEqual([
@@ -288,7 +292,7 @@ describe('create', () => {
 
   test('bootstraps an empty replica that no group has claimed, and keeps its generation', async () => {
     const { hosts, a, b } = await startScripted()
-    await b.tell(running(blank('a~1 b'), { isInitial: false }))
+    await b.tell(running(unwritten('a~1 b'), { isInitial: false }))
     await a.create('room', ['a'])
     expect(await hosts.voters('a', 'room')).toBe('a~1')
   })
@@ -754,7 +758,7 @@ describe('recover', () => {
 describe('an old copy', () => {
   const ROLLBACK = { allowRollback: true }
   const copy = (identity: View, fields: Partial<Report> = {}) =>
-    stopped(identity, { isRolledBack: true, log: 'readable', ...fields })
+    stopped(identity, { isRolledBack: true, log: 'readable', ...fields } as Partial<Report>)
 
   test.each<[string, (own: View) => Report | null]>([
     ['a process does not respond', () => null],
@@ -903,10 +907,10 @@ test('a process warns that it cannot join only after its own create call has com
   b.report = ({ state }) => (state === 'live' ? new Promise(() => {}) : NONE)
   const creating = Promise.allSettled([a.create('room', ['a', 'b'])])
   await until(() => a.list().includes('room'))
-  const invitation = running(view('a c'))
-  await c.tell(invitation)
+  const listing = running(view('a c'))
+  await c.tell(listing)
   expect(hosts.warnings.join()).not.toContain('cannot join')
   await creating
-  await c.tell(invitation)
+  await c.tell(listing)
   expect(hosts.warnings.join()).toContain('cannot join')
 })

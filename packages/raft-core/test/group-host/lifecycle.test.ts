@@ -1,5 +1,5 @@
 import { describe, expect, test } from 'vitest'
-import { encodeRecord, envelope, Kind } from '../../src/shared-transport/records.ts'
+import { encodePacket, envelope, Kind } from '../../src/shared-transport/packets.ts'
 import { bootstrapMembership, sharedTransport, startNode } from '../../src/index.ts'
 import { pass, until, virtualTime } from '../shared-transport/network.ts'
 import { Disk } from '../support/disk.ts'
@@ -554,7 +554,7 @@ test.each([
   '{"id":1,"call":"exchange","argument":{"deleted":[{"cluster":null,"replicas":[]}],"replica":null}}',
 ])('the malformed request %s has no effect', async (json) => {
   const hosts = await withRoom('abc')
-  const record = encodeRecord(Kind.host, 'room', new TextEncoder().encode(json)).slice()
+  const record = encodePacket(Kind.host, 'room', new TextEncoder().encode(json)).slice()
   hosts.network.handlers.get('a')!.onMessage(envelope('z', 'a', record, false))
   await pass(5000)
   expect(await hosts.read('a', 'room')).toEqual(['first'])

@@ -2,7 +2,7 @@
 import { describe, expect, test } from 'vitest'
 import type { GroupOptions } from '../../src/group-host/index.ts'
 import type { Heartbeat } from '../../src/messages.ts'
-import { Kind } from '../../src/shared-transport/records.ts'
+import { Kind } from '../../src/shared-transport/packets.ts'
 import { pass, until } from '../shared-transport/network.ts'
 import { Hosts, startRoom } from './hosts.ts'
 import { peersOf, running, view } from './reports.ts'

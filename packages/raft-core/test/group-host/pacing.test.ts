@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest'
-import { decodeRecords, Kind } from '../../src/shared-transport/records.ts'
+import { decodePackets, Kind } from '../../src/shared-transport/packets.ts'
 import type { GroupHostOptions } from '../../src/group-host/index.ts'
 import { type Message, wrapStorage } from '../../src/index.ts'
 import { pass, until, virtualTime } from '../shared-transport/network.ts'
@@ -13,7 +13,7 @@ const MAX_AWAKE = 6
 
 const failToStart = (): Promise<Room> => Promise.reject(new Error('a bad release'))
 const kindsIn = (message: Message): number[] =>
-  decodeRecords('groups' in message ? message.groups : new Uint8Array()).map(({ kind }) => kind)
+  decodePackets('groups' in message ? message.groups : new Uint8Array()).map(({ kind }) => kind)
 
 /** Starts more groups than the pacers admit, and waits until they have their preferred leaders. */
 async function startCrowd(options: Partial<GroupHostOptions<Room>> = {}) {

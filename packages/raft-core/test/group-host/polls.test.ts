@@ -1,11 +1,12 @@
 /** Tests what a host concludes from the reports of other processes. The host is always `a`. */
 import { describe, expect, test } from 'vitest'
+import { applyEvidence, listedGeneration } from '../../src/group-host/rules/evidence.ts'
 import {
   findCreationRepair,
   mayExistElsewhere,
   nextGeneration,
   usesName,
-} from '../../src/group-host/name-reuse.ts'
+} from '../../src/group-host/rules/name-reuse.ts'
 import {
   checkClaims,
   findGroup,
@@ -13,11 +14,11 @@ import {
   findMissingVoters,
   findUnconfirmed,
   latestView,
-} from '../../src/group-host/poll.ts'
-import { findObstacle, survivorsOf } from '../../src/group-host/recover.ts'
-import { findInvitation, findNews, liveView, type Report } from '../../src/group-host/reports.ts'
+} from '../../src/group-host/rules/poll.ts'
+import { findObstacle, survivorsOf } from '../../src/group-host/calls/recover.ts'
+import { liveView, type Report } from '../../src/group-host/rules/reports.ts'
 import {
-  blank,
+  unwritten,
   gone,
   NONE,
   peersOf,
@@ -36,7 +37,7 @@ const OLD = view('a b c', { id: undefined })
 const COPY = stopped(G, { isRolledBack: true, log: 'readable' })
 
 describe('a report', () => {
-  const news = (own: Report, report: Report) => findNews('a', own, own, report)
+  const concluded = (own: Report, report: Report) => applyEvidence('a', own, own, report)
   const deleted = (tombstone: Report['deleted'][number]) => gone({ deleted: [tombstone] })
   const without = view('b c')
 
@@ -54,7 +55,7 @@ describe('a report', () => {
       deleted({ ...without, isPending: true }),
     ],
     ['a known deletion', deleted(G), deleted({ ...G, isPending: true })],
-    ['an invitation to a later generation', running(G), running({ ...OTHER, voters: ['a~1'] })],
+    ['a listing with a later generation', running(G), running({ ...OTHER, voters: ['a~1'] })],
     ['a log that has yet to add the replica', running(G), running(without, { commitTerm: 2 })],
     [
       'a log from before the replica joined',
@@ -69,11 +70,11 @@ describe('a report', () => {
     ],
     ['a recovery without a leader, for an old copy', COPY, running(RECOVERED)],
     ['a recovery that has not started, for an old copy', COPY, stopped(RECOVERED)],
-    ['a member without a cluster id', running(blank()), running(blank())],
+    ['a member without a cluster id', running(unwritten()), running(unwritten())],
     ['a member without an identity', running(OLD), running(OLD)],
     ['the identity of a recovery by release 0.8', running(OLD), running({ ...G, term: 1_000_002 })],
   ])('of %s changes nothing', (_, own, report) => {
-    expect(news(own, report)).toBeNull()
+    expect(concluded(own, report)).toBeNull()
   })
 
   test.each<[string, Report, Report, Partial<Report>]>([
@@ -93,14 +94,14 @@ describe('a report', () => {
     ],
     ['the deletion of a group that never started here', NONE, deleted(G), { deleted: [G] }],
     [
-      'a later deletion, for a blank replica',
-      running(blank()),
+      'a later deletion, for an unwritten replica',
+      running(unwritten()),
       deleted(view('a~1', { id: 'h' })),
       { generation: 1, deleted: [view('a~1', { id: 'h' })] },
     ],
     [
-      'a later invitation, for a blank replica',
-      running(blank()),
+      'a later listing, for an unwritten replica',
+      running(unwritten()),
       running(view('a~1', { id: 'h' })),
       {},
     ],
@@ -128,21 +129,24 @@ describe('a report', () => {
     ],
     ['a deleted recovery, for an old copy', COPY, deleted(RECOVERED), {}],
   ])('of %s ends the replica', (_, own, report, fields) => {
-    expect(news(own, report)).toEqual({ generation: 0, state: 'gone', deleted: [], ...fields })
+    expect(concluded(own, report)).toEqual({ generation: 0, state: 'gone', deleted: [], ...fields })
   })
 
   test('of the deletion of another group is recorded, and spares the replica', () => {
     const pending = { ...OTHER, isPending: true }
-    expect(news(running(G), deleted(pending))).toEqual(running(G, {}, { deleted: [pending] }))
-    expect(news(running(G, {}, { left: OTHER }), deleted(OTHER))).toEqual(
+    expect(concluded(running(G), deleted(pending))).toEqual(running(G, {}, { deleted: [pending] }))
+    expect(concluded(running(G, {}, { left: OTHER }), deleted(OTHER))).toEqual(
       running(G, {}, { deleted: [OTHER] }),
     )
   })
 
   test('of a member supplies a missing cluster id or identity', () => {
     const recovered = { ...G, ancestors: ['f'] }
-    expect(news(running(blank()), running(recovered))?.identity).toEqual({ ...blank(), cluster: 1 })
-    expect(news(running(OLD), running(recovered))?.identity).toEqual(recovered)
+    expect(concluded(running(unwritten()), running(recovered))?.identity).toEqual({
+      ...unwritten(),
+      cluster: 1,
+    })
+    expect(concluded(running(OLD), running(recovered))?.identity).toEqual(recovered)
   })
 
   test('of release 0.8 has the index of its last entry', () => {
@@ -150,11 +154,11 @@ describe('a report', () => {
     expect(liveView(running(identity, { last: { term: 2, index: 8 } }))?.index).toBe(8)
   })
 
-  const unmarked = { predatesHost: true }
+  const withoutHost = { predatesHost: true }
   test.each<[string, Report, Report, number]>([
     ['a member', NONE, running(view('a~2 b~3')), 2],
     ['another membership', NONE, running(without), -1],
-    ['a founder that has not started', NONE, stopped(blank(), { founders: peersOf('ab') }), 0],
+    ['a founder that has not started', NONE, stopped(unwritten(), { founders: peersOf('ab') }), 0],
     ['a stopped replica', NONE, stopped(G), -1],
     ['an old copy', NONE, { ...COPY, founders: peersOf('ab') }, -1],
     ['a deleted group', deleted(G), running(view('a~1')), -1],
@@ -162,12 +166,17 @@ describe('a report', () => {
     ['a membership from before the removal', gone({ left: G }), running(G), -1],
     ['a membership from after the removal', gone({ left: G }), running(view('a~1')), 1],
     ['another group than the former one', gone({ left: OTHER }), running(G), 0],
-    ['a leaderless group without marks', NONE, running(G, {}, unmarked), -1],
-    ['a group without marks that has a leader', NONE, running(G, { leader: 'b' }, unmarked), 0],
-    ['a new group without marks', NONE, running(blank(), {}, unmarked), 0],
-    ['a later generation without marks', NONE, running(view('a~1'), {}, unmarked), 1],
-  ])('of %s invites the right generation, or none', (_, own, report, generation) => {
-    expect(findInvitation('a', own, report)).toBe(generation)
+    ['a leaderless group without write counts', NONE, running(G, {}, withoutHost), -1],
+    [
+      'a group without write counts that has a leader',
+      NONE,
+      running(G, { leader: 'b' }, withoutHost),
+      0,
+    ],
+    ['a new group without write counts', NONE, running(unwritten(), {}, withoutHost), 0],
+    ['a later generation without write counts', NONE, running(view('a~1'), {}, withoutHost), 1],
+  ])('of %s lists the right generation, or none', (_, own, report, generation) => {
+    expect(listedGeneration('a', own, report)).toBe(generation)
   })
 })
 
@@ -182,7 +191,7 @@ describe('a poll', () => {
     expect(() => select({ b: running(G), c: running(OTHER) })).toThrow(
       'g (on a, b, c) and h (on a, b, c) have the same name',
     )
-    const early = running(blank('a b', { id: undefined }))
+    const early = running(unwritten('a b', { id: undefined }))
     expect(select({ b: running(OLD), c: early })).toEqual(OLD)
     expect(select({ c: early, b: running(OLD) })).toEqual(liveView(early))
   })
@@ -240,9 +249,9 @@ describe('a poll', () => {
 
 describe('a name', () => {
   test('is used by any replica, except an empty one of a group that has not committed', () => {
-    const used = [running(blank()), stopped(undefined), running(G, { peers: [] })]
+    const used = [running(unwritten()), stopped(undefined), running(G, { peers: [] })]
     expect(used.map(usesName)).toEqual([true, true, true])
-    expect([null, gone(), running(blank(), { peers: [] })].filter(usesName)).toEqual([])
+    expect([null, gone(), running(unwritten(), { peers: [] })].filter(usesName)).toEqual([])
   })
 
   test.each<[Reports, boolean]>([
@@ -268,10 +277,10 @@ describe('a name', () => {
 })
 
 describe('a creation', () => {
-  const own = running(blank())
+  const own = running(unwritten())
   const repair = (reports: Reports, a = own) =>
     findCreationRepair('a', a.replica!, pollOf({ a, ...reports }))
-  const rival = (id: string, voters = 'b c') => running(blank(voters, { id }))
+  const rival = (id: string, voters = 'b c') => running(unwritten(voters, { id }))
   const ENDED = { b: gone(), c: gone() }
 
   test.each<[string, Reports]>([
@@ -292,10 +301,10 @@ describe('a creation', () => {
       { ...ENDED, b: gone({ left: OTHER }), d: null },
     ],
     [
-      'a later generation may invite the process',
+      'a later generation may list the process',
       { ...ENDED, d: { ...rival('h', 'b'), generation: 1 } },
     ],
-    ['a prevailing rival may invite the process', { ...ENDED, d: rival('f', 'b') }],
+    ['a prevailing rival may list the process', { ...ENDED, d: rival('f', 'b') }],
     ['a rival may have committed writes', { ...ENDED, d: rival('h', 'd e f'), e: null }],
     ['a stopped replica uses the name', { ...ENDED, d: stopped(OTHER) }],
     ['a process runs the same group', { ...ENDED, d: running(G) }],
@@ -314,14 +323,14 @@ describe('a creation', () => {
     ['a rival needs a lost process', { ...ENDED, d: rival('h', 'd e') }],
     [
       'a rival with entries has never committed',
-      { ...ENDED, d: running(blank('b d', { id: 'h', index: 2 })) },
+      { ...ENDED, d: running(unwritten('b d', { id: 'h', index: 2 })) },
     ],
   ])('is repeated with the next generation if %s', (_, reports) => {
     expect(repair(reports)).toEqual({ type: 'bootstrap', generation: 1 })
   })
 
   test('is repeated if exactly half of the members remain', () => {
-    expect(repair({ b: gone() }, running(blank('a b')))?.type).toBe('bootstrap')
+    expect(repair({ b: gone() }, running(unwritten('a b')))?.type).toBe('bootstrap')
   })
 
   test('is abandoned if a group with writes has taken its members', () => {
@@ -332,11 +341,11 @@ describe('a creation', () => {
   })
 
   test('is not repeated by a replica that is not a voter', () => {
-    expect(repair(ENDED, running(blank('b c')))).toBeNull()
+    expect(repair(ENDED, running(unwritten('b c')))).toBeNull()
   })
 
   test('with entries is repeated only if no process can have seen a commit', () => {
-    const a = running(blank('a b c', { index: 2 }))
+    const a = running(unwritten('a b c', { index: 2 }))
     expect(repair({ ...ENDED, b: gone({ deleted: [OTHER] }) }, a)?.type).toBe('bootstrap')
     expect(repair({ ...ENDED, d: null }, a)).toBeNull()
     expect(repair({ ...ENDED, b: gone({ left: G }) }, a)).toBeNull()

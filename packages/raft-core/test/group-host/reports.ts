@@ -1,8 +1,8 @@
 /** Builds the views and reports that hosts exchange. */
-import type { Poll } from '../../src/group-host/poll.ts'
-import { NO_RECORD } from '../../src/group-host/records.ts'
-import type { ReplicaState, Report } from '../../src/group-host/reports.ts'
-import type { View } from '../../src/group-host/view.ts'
+import type { Poll } from '../../src/group-host/rules/poll.ts'
+import { NO_RECORD } from '../../src/group-host/rules/records.ts'
+import type { ReplicaState, Report } from '../../src/group-host/rules/reports.ts'
+import type { View } from '../../src/group-host/rules/view.ts'
 import type { Peer } from '../../src/types.ts'
 
 export const peersOf = (ids: Iterable<string>): Peer[] =>
@@ -15,7 +15,7 @@ export function view(voters = 'a b c', fields: Partial<View> = {}): View {
 }
 
 /** A view of a group that has only its first entry. */
-export function blank(voters = 'a b c', fields: Partial<View> = {}): View {
+export function unwritten(voters = 'a b c', fields: Partial<View> = {}): View {
   return view(voters, { cluster: null, term: 1, index: 1, ...fields })
 }
 
@@ -33,17 +33,17 @@ export function running(
     last: { term: identity.term, index: identity.index ?? 0 },
     ...state,
   }
-  return { ...stopped(identity), replica, ...fields }
+  return { ...stopped(identity), replica, ...fields } as Report
 }
 
 /** The report of a replica that is stored, but not running. */
 export function stopped(identity: View | undefined, fields: Partial<Report> = {}): Report {
-  return { generation: 0, state: 'live', identity, deleted: [], replica: null, ...fields }
+  return { generation: 0, state: 'live', identity, deleted: [], replica: null, ...fields } as Report
 }
 
 /** The report of a process whose replica has ended. */
 export function gone(fields: Partial<Report> = {}): Report {
-  return { ...NO_RECORD, generation: 0, replica: null, ...fields }
+  return { ...NO_RECORD, generation: 0, replica: null, ...fields } as Report
 }
 
 /** The report of a process that has never had a replica. */

@@ -1,5 +1,5 @@
 import { describe, expect, test } from 'vitest'
-import { RollbackCheck } from '../../src/group-host/rollback-check.ts'
+import { RollbackCheck } from '../../src/group-host/peers/rollback-check.ts'
 import { Directory } from './hosts.ts'
 
 /** A process that has only a directory and its rollback check. */
@@ -99,7 +99,7 @@ describe('a rollback is detected', () => {
     expect(b.sendTo(a)).toBe(EVIDENCE)
   })
 
-  test('and remembered with its first evidence, and the witness keeps its mark', async () => {
+  test('and remembered with its first evidence, and the witness keeps its write count', async () => {
     const [a, b] = await startRolledBack()
     const copy = a.directory.copy()
     b.sendTo(a)
@@ -113,7 +113,7 @@ describe('a rollback is detected', () => {
   })
 })
 
-test('a start at an empty location does not erase the mark of the right directory', async () => {
+test('a start at an empty location does not erase the write count of the right directory', async () => {
   const [a, b] = await startPair()
   const right = a.directory
   a.directory = new Directory()
@@ -145,7 +145,7 @@ test('a directory without groups can be replaced', async () => {
   }
 })
 
-test('the record keeps its size over many restarts, and an old mark remains valid', async () => {
+test('the record keeps its size over many restarts, and an old write count remains valid', async () => {
   const [a, b] = await startPair()
   a.sendTo(b)
   for (let run = 0; run < 100; run++) await a.restart()
@@ -155,7 +155,7 @@ test('the record keeps its size over many restarts, and an old mark remains vali
   expect(b.sendTo(a)).toBeUndefined()
 })
 
-test('a stamp without news causes no write', async () => {
+test('a stamp that is already known causes no write', async () => {
   const [a, b] = await startPair()
   a.sendTo(b)
   await b.check.save()
@@ -166,7 +166,7 @@ test('a stamp without news causes no write', async () => {
 })
 
 describe('allowRollback', () => {
-  test('awaits a peer until its mark is stored, and that mark then remains accepted', async () => {
+  test('awaits a peer until its write count is stored, and that write count then remains accepted', async () => {
     const [a, b] = await startRolledBack(true)
     expect([b.sendTo(a), a.check.isSettled('a'), a.check.isSettled('b')]).toEqual([
       undefined,
@@ -188,7 +188,7 @@ describe('allowRollback', () => {
     expect(a.check.isChanged).toBe(true)
   })
 
-  test('is needed to accept a mark, and clears the stored evidence', async () => {
+  test('is needed to accept a write count, and clears the stored evidence', async () => {
     const [a, b] = await startRolledBack()
     b.sendTo(a)
     await a.restart({ allowRollback: true })

@@ -1,10 +1,10 @@
 import { onTestFinished } from 'vitest'
 import type { GroupHostOptions, StartedGroupHost } from '../../src/group-host/index.ts'
-import type { Report } from '../../src/group-host/reports.ts'
-import { type MoveReply, type MoveRequest, Requests } from '../../src/group-host/requests.ts'
-import type { View } from '../../src/group-host/view.ts'
+import type { Report } from '../../src/group-host/rules/reports.ts'
+import { type MoveReply, type MoveRequest, Requests } from '../../src/group-host/peers/requests.ts'
+import type { View } from '../../src/group-host/rules/view.ts'
 import type { Message } from '../../src/index.ts'
-import { encodeRecord, Kind } from '../../src/shared-transport/records.ts'
+import { encodePacket, Kind } from '../../src/shared-transport/packets.ts'
 import { share } from '../../src/shared-transport/shared-transport.ts'
 import { pass, virtualTime } from '../shared-transport/network.ts'
 import { Hosts, type Room } from './hosts.ts'
@@ -31,7 +31,7 @@ export class ScriptedPeer {
         // The stamp of an unused directory.
         stampFor: () => new Uint8Array(isHost ? 40 : 0),
         onContact() {},
-        onHostRecord: (from, name, body) => this.requests.receive(from, name, body),
+        onHostPacket: (from, name, body) => this.requests.receive(from, name, body),
       },
       () => {},
     )
@@ -53,7 +53,7 @@ export class ScriptedPeer {
   /** Sends a Raft message or another record to a replica, and waits until it is handled. */
   async send(what: Message | Kind, generation = 0, name = 'room'): Promise<void> {
     const [kind, body] = typeof what === 'number' ? [what] : [Kind.message, what]
-    this.#send(encodeRecord(kind, name, body, { from: 0, to: generation }))
+    this.#send(encodePacket(kind, name, body, { from: 0, to: generation }))
     await pass(10)
   }
 

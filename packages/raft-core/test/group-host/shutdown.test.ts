@@ -66,9 +66,9 @@ describe('a host', () => {
     const b = new ScriptedPeer(hosts, 'b')
     await b.started
     host.setPeers(peersOf('ab'))
-    const inviting = b.tell(running(view('a~1 b')))
+    const listing = b.tell(running(view('a~1 b')))
     await pass(100)
-    await Promise.all([host.close(), deleting, inviting])
+    await Promise.all([host.close(), deleting, listing])
     expect(hosts.storing('room')).toBe('')
   })
 

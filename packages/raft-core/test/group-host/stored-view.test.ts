@@ -1,12 +1,12 @@
 import { describe, expect, test } from 'vitest'
 import { StorageError } from '../../src/contracts/storage-error.ts'
 import type { Storage } from '../../src/contracts/storage.ts'
-import { readStoredView } from '../../src/group-host/stored-view.ts'
+import { readStoredView } from '../../src/group-host/replicas/stored-view.ts'
 import { bootstrapMembership, INITIAL_HARD_STATE } from '../../src/types.ts'
 import { Disk } from '../support/disk.ts'
 import { membershipEntry, text, voters } from '../support/messages.ts'
 import { TestStorage } from '../support/world.ts'
-import { blank, peersOf, view } from './reports.ts'
+import { unwritten, peersOf, view } from './reports.ts'
 
 const G = view()
 
@@ -34,7 +34,7 @@ describe('the view of a stopped replica', () => {
       { cluster: 7, term: 3, index: 4 },
     ],
   ])('with %o has %o', async (stored, expected) => {
-    expect(await readStoredView(storageWith(stored), 'a', blank())).toMatchObject({
+    expect(await readStoredView(storageWith(stored), 'a', unwritten())).toMatchObject({
       view: { id: 'g', voters: ['a', 'b'], ...expected },
       log: 'readable',
     })

@@ -1,5 +1,5 @@
 import { describe, expect, test } from 'vitest'
-import { decodeRecords, Kind } from '../../src/shared-transport/records.ts'
+import { decodePackets, Kind } from '../../src/shared-transport/packets.ts'
 import type { GroupHostOptions } from '../../src/group-host/index.ts'
 import type { Message } from '../../src/index.ts'
 import { pass, until, virtualTime } from '../shared-transport/network.ts'
@@ -210,7 +210,7 @@ test('a loaded replica campaigns again if the unloaded members have missed its m
   const { hosts } = await startUnloaded()
   const isRaftRecord = ({ kind }: { kind: number }) => kind === Kind.message || kind === Kind.hello
   hosts.network.loses = (message) =>
-    'groups' in message && decodeRecords(message.groups).some(isRaftRecord)
+    'groups' in message && decodePackets(message.groups).some(isRaftRecord)
   using held = (await hosts.at('a').hold('room'))!
   await until(() => hosts.at('a').status().paused === 1)
   hosts.network.heal()

@@ -3,7 +3,7 @@ import { describe, expect, test } from 'vitest'
 import { Writer } from '../../src/codec/bytes.ts'
 import type { ActivityListener, GroupMember } from '../../src/contracts/group-context.ts'
 import type { Message } from '../../src/index.ts'
-import { encodeRecord, envelope, Kind } from '../../src/shared-transport/records.ts'
+import { encodePacket, envelope, Kind } from '../../src/shared-transport/packets.ts'
 import {
   heartbeat,
   heartbeatReply,
@@ -151,8 +151,8 @@ describe('a paused follower of b', () => {
       'a forwarded read',
       (m) => m.deliver(readIndex({ from: 'b', term: 2, id: 1 })),
     ],
-    ['wakes immediately', "the leader's wake record", (m) => m.receive('b', Kind.wake)],
-    ['wakes immediately', 'a wanted record', (m) => m.receive('c', Kind.wanted)],
+    ['wakes immediately', "the leader's wake packet", (m) => m.receive('b', Kind.wake)],
+    ['wakes immediately', 'a wanted packet', (m) => m.receive('c', Kind.wanted)],
     ['wakes immediately', 'a vote request', (m) => m.deliver(voteRequest('c'))],
     [
       'wakes immediately',
@@ -179,8 +179,8 @@ describe('a paused follower of b', () => {
       'a leader that was briefly down',
       (m) => (m.exit('b'), m.receive('b', Kind.echo, 0)),
     ],
-    ['wakes in the background', 'a lost wake record', (m) => loseWake(m, 'b')],
-    ['wakes in the background', 'an inquire record', (m) => m.receive('b', Kind.inquire)],
+    ['wakes in the background', 'a lost wake packet', (m) => loseWake(m, 'b')],
+    ['wakes in the background', 'an inquire packet', (m) => m.receive('b', Kind.inquire)],
     [
       'wakes in the background',
       'a node that receives no replies',
@@ -208,17 +208,17 @@ describe('a paused follower of b', () => {
     ],
     ['does not wake', 'a pre-vote while the leader is healthy', (m) => m.deliver(campaign('c'))],
     ['does not wake', 'a repeated request to pause', (m) => m.receive('b', Kind.pause, POSITION)],
-    ['does not wake', "another follower's wake record", (m) => m.receive('c', Kind.wake)],
+    ['does not wake', "another follower's wake packet", (m) => m.receive('c', Kind.wake)],
     ['does not wake', "another follower's exit", (m) => m.exit('c')],
     ['does not wake', "another follower's start", (m) => m.receive('c', Kind.hello)],
     [
       'does not wake',
-      "another group's wake record",
+      "another group's wake packet",
       (m) => m.receive('b', Kind.wake, undefined, { group: 'other' }),
     ],
-    ['does not wake', 'a present record', (m) => m.receive('b', Kind.present)],
-    ['does not wake', 'a record of an unknown kind', (m) => m.receive('b', 99 as Kind)],
-    ['does not wake', 'a wanted record from an unknown node', (m) => m.receive('x', Kind.wanted)],
+    ['does not wake', 'a present packet', (m) => m.receive('b', Kind.present)],
+    ['does not wake', 'a packet of an unknown kind', (m) => m.receive('b', 99 as Kind)],
+    ['does not wake', 'a wanted packet from an unknown node', (m) => m.receive('x', Kind.wanted)],
     ['does not wake', 'a silence of one second', (m) => silence(m, 'b', 1_000)],
   ])('%s for %s', async (timing, _, cause) => {
     expect(timeWaking(await pausedFollower(), cause)).toBe(timing)
@@ -231,7 +231,7 @@ describe('a paused follower of b', () => {
     expect([takeSent(), events, node.campaigns]).toEqual([['wake to b'], [], 0])
   })
 
-  test('does not reply to a wake record, and remembers no loss', async () => {
+  test('does not reply to a wake packet, and remembers no loss', async () => {
     const member = await pausedFollower()
     member.receive('b', Kind.wake)
     expect(member.takeSent()).toEqual([])
@@ -309,9 +309,9 @@ describe('an awake follower of b', () => {
 
   test.each<[string, string, Cause[2]]>([
     ['pauses', 'nothing has changed', () => {}],
-    ['pauses', 'an unrelated record has arrived', (m) => m.receive('b', Kind.paused, AGREEMENT)],
+    ['pauses', 'an unrelated packet has arrived', (m) => m.receive('b', Kind.paused, AGREEMENT)],
     ['stays awake', 'the leader has woken', (m) => m.receive('b', Kind.wake)],
-    ['stays awake', 'a wake record was lost', (m) => loseWake(m, 'b')],
+    ['stays awake', 'a wake packet was lost', (m) => loseWake(m, 'b')],
   ])('%s after it has finished its work if %s', async (outcome, _, change) => {
     const member = await start('b')
     member.node.isQuiet = false
@@ -338,7 +338,7 @@ describe('an awake follower of b', () => {
     expect(events).toEqual(['b down'])
   })
 
-  test('does not pause by itself, or because of a paused record', async () => {
+  test('does not pause by itself, or because of a paused packet', async () => {
     const member = await start('b')
     member.tick(50)
     expect(member.node.isPaused).toBe(false)
@@ -405,7 +405,7 @@ describe('an awake leader', () => {
     ['a follower is behind', (m) => (m.node.behind = ['c'])],
     [
       'a follower runs release 0.7',
-      (m) => m.incoming().onMessage(envelope('c', 'a', encodeRecord(Kind.echo, '', 0), false)),
+      (m) => m.incoming().onMessage(envelope('c', 'a', encodePacket(Kind.echo, '', 0), false)),
     ],
   ])('asks nobody to pause while %s', async (_, cause) => {
     const member = await start('a')
@@ -479,7 +479,7 @@ describe('an awake leader', () => {
 
   test('sends wanted to a deferred follower once per tick, from a request until it pauses', async () => {
     const { receive, activity, iterate, tick, takeSent, node } = await start('a')
-    const wanted = () => takeSent().filter((record) => record.startsWith('wanted'))
+    const wanted = () => takeSent().filter((packet) => packet.startsWith('wanted'))
     receive('c', Kind.deferred)
     tick()
     expect(wanted()).toEqual([])
@@ -504,7 +504,7 @@ describe('a paused leader', () => {
   const defer = (m: Member) => (m.restart('b'), m.receive('b', Kind.deferred))
 
   test.each<Cause>([
-    ['wakes immediately', "a follower's wake record", (m) => m.receive('b', Kind.wake)],
+    ['wakes immediately', "a follower's wake packet", (m) => m.receive('b', Kind.wake)],
     [
       'wakes immediately',
       'a pre-vote from an unknown node without a quorum',

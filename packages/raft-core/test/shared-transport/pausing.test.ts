@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest'
-import { decodeRecords, encodeRecord, Kind } from '../../src/shared-transport/records.ts'
+import { decodePackets, encodePacket, Kind } from '../../src/shared-transport/packets.ts'
 import { type Message, type Transport, wrapTransport } from '../../src/index.ts'
 import { COMMAND, createCluster, IDS } from './group-cluster.ts'
 import { pass, until, virtualTime } from './network.ts'
@@ -16,7 +16,7 @@ async function startPaused(wrap?: (inner: Transport) => Transport) {
 }
 
 const kindsIn = (message: Message): number[] =>
-  decodeRecords('groups' in message ? message.groups : new Uint8Array()).map(({ kind }) => kind)
+  decodePackets('groups' in message ? message.groups : new Uint8Array()).map(({ kind }) => kind)
 
 test('an idle group sends nothing, and serves a request on any member without an election', async () => {
   const { a, b, c, network, events, isPaused } = await startPaused()
@@ -119,9 +119,9 @@ test('a changed leaderPriority takes effect although the replies that report it 
   let isLossy = false
   const withoutMessages = (message: Message): Message => {
     if (!isLossy || message.from !== 'c' || !('groups' in message)) return message
-    const kept = decodeRecords(message.groups).filter(({ kind }) => kind !== Kind.message)
+    const kept = decodePackets(message.groups).filter(({ kind }) => kind !== Kind.message)
     const bytes = kept.flatMap(({ kind, group, body }) => [
-      ...encodeRecord(kind as Kind, group, body),
+      ...encodePacket(kind as Kind, group, body),
     ])
     return { ...message, groups: Uint8Array.from(bytes) }
   }

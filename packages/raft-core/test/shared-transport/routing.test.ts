@@ -1,4 +1,4 @@
-/** Tests the records, peer events and addresses of a shared transport, with scripted peers. */
+/** Tests the packets, peer events and addresses of a shared transport, with scripted peers. */
 import { describe, expect, test, vi } from 'vitest'
 import { Reader, Writer } from '../../src/codec/bytes.ts'
 import {
@@ -11,12 +11,12 @@ import {
 import { unlessAborted } from '../../src/internal.ts'
 import {
   checkGroupName,
-  encodeRecord,
+  encodePacket,
   envelope,
   FIRST_GENERATIONS,
   Kind,
   snapshotEnvelope,
-} from '../../src/shared-transport/records.ts'
+} from '../../src/shared-transport/packets.ts'
 import { parseReplicaId } from '../../src/shared-transport/replica-id.ts'
 import {
   appendEntries,
@@ -39,7 +39,7 @@ const incomingOffer = (message = offer(FROM_B), generations = FIRST_GENERATIONS)
 const unopened: OpenSnapshot = () => expect.unreachable()
 const hang = () => new Promise<never>(() => {})
 
-/** Starts a process with the group `room`, and forgets the records of its start. */
+/** Starts a process with the group `room`, and forgets the packets of its start. */
 async function start(...settings: Parameters<typeof scriptedProcess>) {
   const process = scriptedProcess(...settings)
   const group = await process.join()
@@ -95,7 +95,7 @@ describe('incoming traffic', () => {
 
   test('a transfer is rejected unless it contains the snapshot offer of a group', async () => {
     const { incoming, messages } = await start()
-    const groups = encodeRecord(Kind.message, 'room', heartbeat(FROM_B)).slice()
+    const groups = encodePacket(Kind.message, 'room', heartbeat(FROM_B)).slice()
     for (const message of [offer(FROM_B), { ...offer(FROM_B), groups }])
       await expect(incoming().onSnapshot(message, unopened)).rejects.toThrow('running group')
     expect(messages).toEqual([])
@@ -103,13 +103,13 @@ describe('incoming traffic', () => {
 
   test('received commands do not keep their envelope in memory', async () => {
     const { incoming, messages } = await start()
-    const groups = encodeRecord(Kind.message, 'room', append(FROM_B)).slice()
+    const groups = encodePacket(Kind.message, 'room', append(FROM_B)).slice()
     incoming().onMessage(envelope('b', 'a', groups, true))
     groups.fill(0)
     expect(messages).toEqual([append(FROM_B)])
   })
 
-  test('the shared transport lets control records overtake bulk data', async () => {
+  test('the shared transport lets control packets overtake bulk data', async () => {
     expect((await start()).incoming().acceptsReordering).toBe(true)
   })
 
@@ -128,7 +128,7 @@ describe('incoming traffic', () => {
     expect(() => receive('b', Kind.message, heartbeat(FROM_B))).toThrow('a bug')
   })
 
-  test('records and events of an unknown process cause no reply', async () => {
+  test('packets and events of an unknown process cause no reply', async () => {
     const { receive, incoming, takeSent, events } = await start()
     for (const kind of [Kind.wake, Kind.mark, Kind.echo]) receive('x', kind, 0)
     for (const event of ['onUp', 'onDown', 'onUnreachable'] as const) incoming()[event]?.('x')
@@ -187,7 +187,7 @@ describe('stopped groups', () => {
     ['inquire', ['later'], ['deferred to b']],
     ['absent', [], []],
   ])(
-    'a record of kind %s tells the host when to start a replica',
+    'a packet of kind %s tells the host when to start a replica',
     async (kind, expected, replies) => {
       const needs: string[] = []
       const { receive, takeSent } = await start({
@@ -205,7 +205,7 @@ describe('peer events', () => {
     ['hello', ['b up'], ['present to b']],
     ['present', ['b up'], []],
     ['absent', ['b unreachable', 'b down'], []],
-  ])('a record of kind %s changes the status of a peer', async (kind, expected, replies) => {
+  ])('a packet of kind %s changes the status of a peer', async (kind, expected, replies) => {
     const { receive, takeSent, events } = await start()
     receive('b', Kind[kind])
     expect([events, takeSent()]).toEqual([expected, replies])
@@ -428,7 +428,7 @@ describe('snapshot transfers', () => {
     expect(await outcomes).toMatchObject([stopped, stopped])
   })
 
-  test('a snapshot offer names both processes, and later records do not overwrite it', async () => {
+  test('a snapshot offer names both processes, and later packets do not overwrite it', async () => {
     const offers: Message[] = []
     const { join } = scriptedProcess({
       transport: { sendSnapshot: async (message) => void offers.push(message) },
@@ -488,15 +488,15 @@ describe('lifecycle and options', () => {
   })
 
   test('a group host exchanges heartbeats without groups, and leaves no timer when it closes', async () => {
-    const onHostRecord = vi.fn()
+    const onHostPacket = vi.fn()
     const { network, state, receive, clock, announced } = scriptedProcess({
-      listener: { onHostRecord },
+      listener: { onHostPacket },
     })
     network.setPeers([peer('b')])
     await network.start()
     expect(clock.countTimers()).toBe(1)
     receive('b', Kind.host, Uint8Array.of(1))
-    expect(onHostRecord.mock.calls).toEqual([['b', 'room', Uint8Array.of(1)]])
+    expect(onHostPacket.mock.calls).toEqual([['b', 'room', Uint8Array.of(1)]])
     state.pacer.add('room', () => expect.unreachable(), false)
     await network.close()
     clock.advance(0)
@@ -580,11 +580,11 @@ describe('lifecycle and options', () => {
 
   test('onStoppedGroup is not called for the replicas of a group host', async () => {
     const onStoppedGroup = vi.fn()
-    const records = new Writer()
+    const packets = new Writer()
     for (const to of [0, 1])
-      records.raw(encodeRecord(Kind.message, `${to}`, heartbeat(FROM_B), { from: 0, to }))
+      packets.raw(encodePacket(Kind.message, `${to}`, heartbeat(FROM_B), { from: 0, to }))
     const start: Transport['start'] = async ({ onMessage }) =>
-      onMessage(envelope('b', 'a', records.finish(), false))
+      onMessage(envelope('b', 'a', packets.finish(), false))
     await sharedTransport(inner({ start }), { onStoppedGroup }).start()
     expect(onStoppedGroup.mock.calls).toEqual([[{ name: '0', from: 'b', mayCreate: true }]])
   })

@@ -6,16 +6,16 @@ import { unlessAborted } from '../../src/internal.ts'
 import { type Backlog, BacklogBudget, Outbox } from '../../src/shared-transport/outbox.ts'
 import { Pacer } from '../../src/shared-transport/pacer.ts'
 import { PeerMonitor } from '../../src/shared-transport/peer-monitor.ts'
-import { decodeRecords, encodeRecord, Kind, NO_STAMP } from '../../src/shared-transport/records.ts'
+import { decodePackets, encodePacket, Kind, NO_STAMP } from '../../src/shared-transport/packets.ts'
 import { shareEnvironment } from '../../src/shared-transport/shared-environment.ts'
 import { SnapshotScheduler } from '../../src/shared-transport/snapshot-scheduler.ts'
 import { macrotask } from '../support/world.ts'
 import { manualClock } from './scripted-process.ts'
 
 describe('the outbox', () => {
-  /** Groups have one-letter names, so a record has a header of 7 bytes. */
-  const record = (group: string, bytes: number) =>
-    encodeRecord(Kind.message, group, new Uint8Array(bytes - 7))
+  /** Groups have one-letter names, so a packet has a header of 7 bytes. */
+  const packet = (group: string, bytes: number) =>
+    encodePacket(Kind.message, group, new Uint8Array(bytes - 7))
 
   function createOutbox(windowBytes: number, maxQueuedBytes = Infinity) {
     const clock = manualClock()
@@ -30,17 +30,17 @@ describe('the outbox', () => {
       windowBytes,
       maxMessageBytes: Infinity,
       send(writer) {
-        const records = decodeRecords(writer.finish())
-        envelopes.push(records.map(({ group }) => group).join(''))
-        for (const { kind, body } of records)
+        const packets = decodePackets(writer.finish())
+        envelopes.push(packets.map(({ group }) => group).join(''))
+        for (const { kind, body } of packets)
           if (kind === Kind.mark) marks.push(new Reader(body).u64())
       },
     })
-    /** Sends one record for each letter of `groups`. */
+    /** Sends one packet for each letter of `groups`. */
     function send(groups: string, bytes = 100): void {
       for (const group of groups) {
-        backlogs[group] ??= { records: [], bytes: 0, onLost: () => lost.push(group) }
-        outbox.sendBulk(backlogs[group], record(group, bytes))
+        backlogs[group] ??= { packets: [], bytes: 0, onLost: () => lost.push(group) }
+        outbox.sendBulk(backlogs[group], packet(group, bytes))
       }
     }
     const takeSent = () => (clock.advance(0), envelopes.splice(0).join(''))
@@ -77,7 +77,7 @@ describe('the outbox', () => {
     expect(takeSent()).toBe('c')
   })
 
-  test('requests an acknowledgement again every 200 ms while records are waiting', () => {
+  test('requests an acknowledgement again every 200 ms while packets are waiting', () => {
     const { outbox, send, clock, marks } = createOutbox(1)
     send('abb')
     clock.advance(400)
@@ -87,15 +87,15 @@ describe('the outbox', () => {
     expect(clock.countTimers()).toBe(0)
   })
 
-  test('combines the records of an iteration into envelopes of at most 128 KiB', () => {
+  test('combines the packets of an iteration into envelopes of at most 128 KiB', () => {
     const { outbox, clock, envelopes } = createOutbox(1)
-    for (const group of 'abc') outbox.sendControl(record(group, 64 << 10))
+    for (const group of 'abc') outbox.sendControl(packet(group, 64 << 10))
     expect(clock.countTimers()).toBe(1)
     clock.advance(0)
     expect(envelopes).toEqual(['ab', 'c'])
   })
 
-  test('sends the pending records when it closes, and frees the rest', () => {
+  test('sends the pending packets when it closes, and frees the rest', () => {
     const { outbox, send, clock, budget, envelopes } = createOutbox(1)
     send('ab')
     outbox.close()
@@ -110,7 +110,7 @@ describe('the outbox', () => {
     expect([lost, budget.bytes]).toEqual([[], 400])
     send('d')
     expect([lost, budget.bytes]).toEqual([['b'], 300])
-    // A record above the limit is sent too, because Raft would resend it indefinitely.
+    // A packet above the limit is sent too, because Raft would resend it indefinitely.
     send('e', 500)
     outbox.acknowledge()
     expect([lost.toSorted(), takeSent()]).toEqual([['a', 'b', 'c', 'd'], 'xe'])
@@ -296,7 +296,7 @@ describe('the peer monitor', () => {
     expect([monitor.returns, monitor.isLost()]).toEqual([Number(isLost), false])
   })
 
-  test('reports an exit, a restart and a lost wake record once each', () => {
+  test('reports an exit, a restart and a lost wake packet once each', () => {
     const monitor = new PeerMonitor(1)
     expect([monitor.noteDown(), monitor.noteDown()]).toEqual([true, false])
     expect([1, 1].map((session) => monitor.noteSession(trailer(session)))).toEqual([false, false])

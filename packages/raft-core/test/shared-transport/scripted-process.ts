@@ -4,15 +4,15 @@ import type { Environment, Message, Peer, Transport, TransportHandlers } from '.
 import type { Contact, Listener } from '../../src/shared-transport/dispatcher.ts'
 import { GroupTransport } from '../../src/shared-transport/group-transport.ts'
 import {
-  decodeRecords,
-  encodeRecord,
+  decodePackets,
+  encodePacket,
   envelope,
   type Generations,
-  type GroupRecord,
+  type Packet,
   Kind,
   NO_STAMP,
   writeTrailer,
-} from '../../src/shared-transport/records.ts'
+} from '../../src/shared-transport/packets.ts'
 import { share } from '../../src/shared-transport/shared-transport.ts'
 
 interface ManualClock extends Environment {
@@ -80,7 +80,7 @@ interface Group {
 
 export interface ScriptedProcess extends ReturnType<typeof share> {
   readonly clock: ManualClock
-  readonly sent: (GroupRecord & { readonly to: string; readonly isUrgent: boolean })[]
+  readonly sent: (Packet & { readonly to: string; readonly isUrgent: boolean })[]
   readonly contacts: Contact[]
   readonly warnings: string[]
   /** Each peer list that the underlying transport has received, as addresses. */
@@ -89,14 +89,14 @@ export interface ScriptedProcess extends ReturnType<typeof share> {
   readonly unresponsive: Set<string>
   readonly incoming: () => TransportHandlers
   readonly trailerOf: (id: string) => { session: number; wakes: number }
-  /** Delivers a record of the group `room`, or of `group`. */
+  /** Delivers a packet of the group `room`, or of `group`. */
   readonly receive: (
     from: string,
     kind: Kind,
     body?: Body,
     target?: { readonly group?: string; readonly generations?: Generations },
   ) => void
-  /** Returns and forgets the groups' records that were sent, such as `wake to b`. */
+  /** Returns and forgets the groups' packets that were sent, such as `wake to b`. */
   readonly takeSent: () => string[]
   readonly exit: (...ids: string[]) => void
   readonly restart: (id: string) => void
@@ -122,9 +122,9 @@ export function scriptedProcess({
     send(message) {
       if (message.type !== 'propose') throw new Error('expected an envelope')
       const { to, groups, urgent } = message
-      for (const record of decodeRecords(groups!)) {
-        sent.push({ ...record, to, isUrgent: urgent === true })
-        const isHeartbeat = record.kind === Kind.mark && new Reader(record.body).u64() === 0
+      for (const packet of decodePackets(groups!)) {
+        sent.push({ ...packet, to, isUrgent: urgent === true })
+        const isHeartbeat = packet.kind === Kind.mark && new Reader(packet.body).u64() === 0
         if (isHeartbeat && !unresponsive.has(to)) clock.schedule(() => receive(to, Kind.echo, 0))
       }
     },
@@ -145,11 +145,11 @@ export function scriptedProcess({
   }
 
   const receive: ScriptedProcess['receive'] = (from, kind, body, target = {}) => {
-    const records = new Writer()
-    records.raw(encodeRecord(kind, target.group ?? 'room', body, target.generations))
+    const packets = new Writer()
+    packets.raw(encodePacket(kind, target.group ?? 'room', body, target.generations))
     if (kind === Kind.wake) trailerOf(from).wakes += 1
-    writeTrailer(records, { ...trailerOf(from), stamp: NO_STAMP })
-    incoming.onMessage(envelope(from, 'a', records.finish(), false))
+    writeTrailer(packets, { ...trailerOf(from), stamp: NO_STAMP })
+    incoming.onMessage(envelope(from, 'a', packets.finish(), false))
   }
 
   return {

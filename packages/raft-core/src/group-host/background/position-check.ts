@@ -1,0 +1,155 @@
+/**
+ * Finds the unloaded replicas that have missed something, or whose other members have. An unloaded replica
+ * neither campaigns nor polls, so its host compares its log position with the other members' instead:
+ * after a start, whenever a process returns, and at long intervals. A replica that differs is loaded, and
+ * the ordinary rules then update or delete it. No process has to remember which others need an update.
+ */
+import type { NodeId } from '../../types.ts'
+import { nextTurn } from '../../waiting.ts'
+import type { HostContext } from '../context.ts'
+import type { HostedGroup } from '../contract.ts'
+import { positionsFromReports } from '../older-releases/fallbacks.ts'
+import type { Requests } from '../peers/requests.ts'
+import type { Replicas } from '../replicas/replicas.ts'
+import type { UnloadedRecord } from '../replicas/unloaded-records.ts'
+import type { ReplicaPosition } from '../rules/position.ts'
+
+/** The regular check covers an outage that was too short to be noticed. */
+const MIN_INTERVAL_MS = 60_000
+/** Keeps the regular checks below one percent of a core. */
+const INTERVAL_MS_PER_GROUP = 10
+/** A longer gap between two calls of `check` means that this process has stalled. */
+const STALL_MS = 2_000
+const MAX_BATCH_BYTES = 64 << 10
+/** An upper bound on the size of one position in a reply, and on the rest of a message. */
+const POSITION_BYTES = 80
+const HEADER_BYTES = 400
+/** The calls concern many groups, but their record needs a name. */
+const ANY_GROUP = '*'
+
+type Batch = readonly (readonly [name: string, record: UnloadedRecord])[]
+
+/** Resolves with null if the process does not respond. */
+type Query = (names: readonly string[]) => Promise<readonly ReplicaPosition[] | null>
+
+export class PositionCheck<Group extends HostedGroup> {
+  readonly #context: HostContext<Group>
+  readonly #replicas: Replicas<Group>
+  readonly #requests: Requests
+  /** For each process, the time and the link's `returns` at the start of its latest complete check. */
+  readonly #checked = new Map<NodeId, { readonly atMs: number; readonly returns: number }>()
+  #calledAtMs = -Infinity
+  #stalledAtMs = -Infinity
+  #isRunning = false
+
+  constructor(context: HostContext<Group>, replicas: Replicas<Group>, requests: Requests) {
+    this.#context = context
+    this.#replicas = replicas
+    this.#requests = requests
+  }
+
+  /** Whether the process has returned, or this one has started, since their positions were compared. */
+  isPending(process: NodeId): boolean {
+    const returns = this.#context.shared.links.get(process)?.monitor.returns
+    return this.#replicas.unloaded.size > 0 && this.#checked.get(process)?.returns !== returns
+  }
+
+  /** Called at regular intervals. */
+  check(): void {
+    const { shared, spawn } = this.#context
+    const { outdated } = this.#replicas
+    for (const name of outdated) if (!shared.pacer.has(name)) outdated.delete(name)
+    const nowMs = shared.environment.now()
+    if (nowMs - this.#calledAtMs > STALL_MS) this.#stalledAtMs = nowMs
+    this.#calledAtMs = nowMs
+    const { size } = this.#replicas.unloaded
+    if (this.#isRunning || this.#context.unloadEpoch === undefined) return
+    const intervalMs = Math.max(MIN_INTERVAL_MS, size * INTERVAL_MS_PER_GROUP)
+    const due = new Map<NodeId, number>()
+    for (const { id } of this.#context.peers()) {
+      const monitor = shared.links.get(id)?.monitor
+      if (monitor?.kind !== 'host' || monitor.isLost()) continue
+      const { atMs = -Infinity, returns } = this.#checked.get(id) ?? {}
+      const isOld = atMs < Math.max(this.#stalledAtMs, nowMs - intervalMs)
+      if (isOld || returns !== monitor.returns) due.set(id, monitor.returns)
+    }
+    if (due.size === 0) return
+    this.#isRunning = true
+    const compare = async (): Promise<void> => {
+      const completed = await this.#compareAll([...due.keys()])
+      for (const [id, returns] of due)
+        if (completed.includes(id)) this.#checked.set(id, { atMs: nowMs, returns })
+    }
+    spawn(
+      ANY_GROUP,
+      compare().finally(() => (this.#isRunning = false)),
+    )
+  }
+
+  /** Returns the processes that have responded until the end. */
+  async #compareAll(processes: readonly NodeId[]): Promise<readonly NodeId[]> {
+    const { shared, signal } = this.#context
+    if (this.#replicas.unloaded.size === 0) return processes
+    const queries = new Map<NodeId, Query>()
+    await Promise.all(processes.map(async (id) => queries.set(id, await this.#chooseCall(id))))
+    for (const batch of this.#batches()) {
+      const compare = async ([id, query]: [NodeId, Query]): Promise<unknown> =>
+        (await this.#compare(id, batch, query)) || queries.delete(id)
+      await Promise.all(Array.from(queries, compare))
+      if (signal.aborted) return []
+      await nextTurn(shared.environment)
+    }
+    return [...queries.keys()]
+  }
+
+  /** Returns false if the process does not respond. */
+  async #compare(process: NodeId, batch: Batch, query: Query): Promise<boolean> {
+    if (this.#isLost(process)) return false
+    const own = batch.filter(([, { members }]) => {
+      if (members.processes.includes(process)) return true
+      // If all other members are lost, the group may have moved to any process.
+      const others = members.processes.filter((other) => other !== this.#context.id)
+      return others.length > 0 && others.every((other) => this.#isLost(other))
+    })
+    const theirs = own.length === 0 ? [] : await query(own.map(([name]) => name))
+    if (theirs === null) return false
+    for (const [at, [name, { members, position, needsLeader }]] of own.entries()) {
+      const isUninvolved = theirs[at] === null && !members.processes.includes(process)
+      if (theirs[at] === true || isUninvolved) continue
+      if (theirs[at] !== position || needsLeader) this.#replicas.updateSoon(name)
+    }
+    return true
+  }
+
+  async #chooseCall(process: NodeId): Promise<Query> {
+    const query: Query = (names) => this.#requests.call(process, 'positions', [ANY_GROUP, names])
+    if ((await query([])) !== null) return query
+    return (names) =>
+      positionsFromReports(this.#requests, process, names, (name) => this.#replicas.reportOn(name))
+  }
+
+  *#batches(): Generator<Batch> {
+    const { maxMessageBytes = Infinity } = this.#context.shared.transport
+    const maxBytes = Math.min(MAX_BATCH_BYTES, maxMessageBytes - HEADER_BYTES)
+    let batch: Batch[number][] = []
+    let bytes = 0
+    // A replica that is unloaded again in the meantime must not prolong the scan.
+    for (const name of Array.from(this.#replicas.unloaded.names())) {
+      const record = this.#replicas.unloaded.peek(name)
+      if (record === undefined) continue
+      // JSON needs up to six bytes per character.
+      const size = Math.max(POSITION_BYTES, 6 * name.length + 3)
+      if (bytes + size > maxBytes) {
+        yield batch
+        ;[batch, bytes] = [[], 0]
+      }
+      batch.push([name, record])
+      bytes += size
+    }
+    yield batch
+  }
+
+  #isLost(process: NodeId): boolean {
+    return this.#context.shared.links.get(process)?.monitor.isLost() ?? true
+  }
+}

@@ -1,0 +1,148 @@
+/**
+ * Rebuilds the groups of a process that was started with `allowRollback`. A copy has forgotten votes and
+ * acknowledged entries, so it never runs as a member again. The group is recovered from its most recent
+ * copy, unless other replicas still form a majority, and the remaining copies are replaced.
+ */
+import { RaftError } from '../../errors.ts'
+import { processOf } from '../../shared-transport/replica-id.ts'
+import { recoverCluster } from '../../node/recover-cluster.ts'
+import { drawClusterId } from '../../protocol/cluster-id.ts'
+import type { Storage } from '../../contracts/storage.ts'
+import { bootstrapMembership, type Peer } from '../../types.ts'
+import { inGroup } from '../../warnings.ts'
+import { wrapStorage } from '../../wrap.ts'
+import type { HostedGroup } from '../contract.ts'
+import { identityOf, isSuperseded } from '../rules/identity.ts'
+import type { Moves } from '../calls/moves.ts'
+import type { Operation } from '../calls/operation.ts'
+import { findLeader, type Poll, silentIn } from '../rules/poll.ts'
+import { asRemoved } from '../rules/records.ts'
+import { findObstacle, type Survivor, survivorsOf } from '../calls/recover.ts'
+import type { Replica } from '../replicas/replica.ts'
+import { liveView } from '../rules/reports.ts'
+import { isAhead, type View } from '../rules/view.ts'
+
+/** Takes the next step that `poll` allows. */
+export async function planRebuild<Group extends HostedGroup>(
+  operation: Operation<Group>,
+  poll: Poll,
+): Promise<void> {
+  const { context, replicas, name } = operation
+  const replica = replicas.get(name)
+  const view = replica?.isLive ? replica.view : undefined
+  if (replica === undefined || view === undefined) return
+  if (findLeader(view, poll) === null) {
+    if (isChosen(operation, view, poll)) await recoverCopy(operation)
+    return
+  }
+  await replicas.change(name, async ({ record }) => {
+    const rebuild = { identity: identityOf(view), move: { to: context.id } }
+    if (record.isRolledBack === true && record.rebuild?.identity !== rebuild.identity)
+      await replica.save({ ...record, rebuild })
+  })
+}
+
+/** Whether the group has a rolled-back replica, and must be recovered on this process. */
+function isChosen<Group extends HostedGroup>(
+  { context }: Operation<Group>,
+  own: View,
+  poll: Poll,
+): boolean {
+  const survivors = survivorsOf(own, poll)
+  if (silentIn(poll).length > 0 || !survivors.some(({ report }) => report.isRolledBack))
+    return false
+  if (survivors.toSorted(byPreference)[0]?.process !== context.id) return false
+  const isContested = [...poll].some(([id, report]) => {
+    const view = liveView(report)
+    return id !== context.id && (report?.claims !== undefined || (view && isSuperseded(own, view)))
+  })
+  return !isContested && findObstacle(context.id, own, poll) === null
+}
+
+/** Among equal logs, a voter may have been recovered before, and know the members to restore. */
+function byPreference(a: Survivor, b: Survivor): number {
+  if (isAhead(a.view, b.view) || isAhead(b.view, a.view)) return isAhead(a.view, b.view) ? -1 : 1
+  const isVoter = ({ id, view }: Survivor): number => Number(view.voters.includes(id))
+  return isVoter(b) - isVoter(a) || (a.process < b.process ? -1 : 1)
+}
+
+async function recoverCopy<Group extends HostedGroup>(operation: Operation<Group>): Promise<void> {
+  const { context, replicas, name } = operation
+  using _ = replicas.claim(name, 'recover')
+  const others = await replicas.poll(name)
+  await replicas.change(name, async (replica) => {
+    await replica.readLog()
+    const { id, view, record } = replica
+    const poll = new Map(others).set(context.id, replicas.reportOn(name))
+    if (view === undefined || !replica.isLive || !isChosen(operation, view, poll)) return
+    // No copy has any entry, so nothing is left of the group.
+    if (view.index === 0) return await replica.discard(asRemoved(record))
+    const isRebuilding = record.rebuild?.identity === identityOf(view) && view.voters.length === 1
+    const members = (isRebuilding && record.rebuild?.move.members) || view.voters.map(processOf)
+    const self = { ...context.self(), id }
+    await replica.recover(
+      (storage) =>
+        recoverCluster(withMembership(storage, view, [self, ...context.peers()]), {
+          id,
+          members: [self],
+          commitUncertain: true,
+          acceptsNonMember: true,
+          newClusterId: drawClusterId(() => context.shared.environment.random()),
+        }),
+      { members },
+    )
+  })
+}
+
+/**
+ * A recovery needs the state machine's files only for the membership at the start of the log. The host
+ * cannot open them, but its record has that membership.
+ */
+function withMembership(storage: Storage, view: View, peers: readonly Peer[]): Storage {
+  const toPeer = (id: string): Peer => ({
+    id,
+    address: peers.find((peer) => processOf(peer.id) === processOf(id))?.address ?? '',
+  })
+  return wrapStorage(storage, {
+    async load() {
+      const stored = await storage.load()
+      const { compacted: position, snapshot } = stored
+      if (position.index <= (snapshot?.position.index ?? 0)) return stored
+      const membership = bootstrapMembership(view.replicas.map(toPeer))
+      return { ...stored, snapshot: { position, membership, membershipIndex: position.index } }
+    },
+  })
+}
+
+/** Makes the move in the replica's record, and clears it unless it must be retried. */
+export async function finishRebuild<Group extends HostedGroup>(
+  operation: Operation<Group>,
+  replica: Replica<Group>,
+  moves: Moves<Group>,
+): Promise<void> {
+  const { context, replicas, name } = operation
+  const { rebuild } = replica.record
+  // A recovered group that is rolled back again keeps its move for the next recovery.
+  if (rebuild === undefined || (rebuild.move.members && replica.record.isRolledBack)) return
+  const { identity, move } = rebuild
+  const members = move.members?.filter((id) => context.peers().some((peer) => peer.id === id))
+  // Once the recovered replica is not the only voter, the application decides on the members.
+  const isNeeded =
+    members === undefined || (members.length > 0 && replica.view?.voters.length === 1)
+  try {
+    if (isNeeded) await moves.request(operation, members ? { members } : move, identity)
+  } catch (error) {
+    if (!(error instanceof RaftError)) throw error
+    // `status().rollback` shows a move that is being retried.
+    if (error.code !== 'MEMBERSHIP_CHANGE_REFUSED') return
+    // A move for a group that was recovered again is obsolete.
+    if (members !== undefined)
+      context.warn(
+        inGroup(name, `its members were not restored after the rollback: ${error.message}`),
+      )
+  }
+  await replicas.change(name, async (current) => {
+    if (current.record.rebuild === rebuild)
+      await current.save({ ...current.record, rebuild: undefined })
+  })
+}

@@ -1,0 +1,163 @@
+/** The methods that the application calls. Each checks its arguments, and runs an operation. */
+import { checkOptional } from '../../checks.ts'
+import { StorageError } from '../../contracts/storage-error.ts'
+import { RaftError } from '../../errors.ts'
+import { checkWaiting } from '../../node/arguments.ts'
+import { withBackup } from '../../node/backup/restore.ts'
+import type { Waiting } from '../../node/requests.ts'
+import { checkGroupName } from '../../shared-transport/packets.ts'
+import { AbortScope, unlessAborted } from '../../waiting.ts'
+import { inGroup, namesGroup } from '../../warnings.ts'
+import type { HostedGroup, RunningGroupHost } from '../contract.ts'
+import type { Host } from '../host.ts'
+import {
+  checkNames,
+  findProcess,
+  identityFrom,
+  membersFrom,
+  moveFrom,
+  optionsFrom,
+  processesFrom,
+} from './arguments.ts'
+import { backUpGroup, restoreGroup } from './backup.ts'
+import { createGroup } from './create.ts'
+import { deleteGroup } from './delete.ts'
+import { describeGroup } from './describe.ts'
+import { hostMetrics } from './metrics.ts'
+import type { Operation } from './operation.ts'
+import { recoverGroup } from './recover.ts'
+import { statusOf } from './status.ts'
+
+export function methodsOf<Group extends HostedGroup>(host: Host<Group>): RunningGroupHost<Group> {
+  const { id, replicas, moves, unloading } = host
+
+  async function get(operation: Operation<Group>): Promise<Group | undefined> {
+    if (!replicas.has(operation.name)) return undefined
+    return await load(host, operation, async () => await replicas.get(operation.name)?.get())
+  }
+
+  return {
+    id,
+    create: (name, members, waiting = {}) =>
+      run(host, name, waiting, (operation) => {
+        if (!membersFrom(members).includes(id))
+          throw new RangeError(`members must list distinct processes, including this one (${id})`)
+        const founders = members.map((member) =>
+          findProcess([host.self(), ...host.peers()], member),
+        )
+        return load(host, operation, () => createGroup(operation, founders))
+      }),
+    get: (name, waiting) => run(host, name, optionsFrom(waiting), get),
+    async hold(name, waiting = {}) {
+      const group = await run(host, name, waiting, get)
+      if (group === undefined) return undefined
+      const held = unloading.hold(name)
+      const dispose = (): void => held[Symbol.dispose]()
+      return { group, release: dispose, [Symbol.dispose]: dispose }
+    },
+    list: () => [
+      ...[...replicas.values()].flatMap((replica) => (replica.isLive ? replica.name : [])),
+      ...replicas.unloaded.names(),
+    ],
+    move: (name, move, how = {}) =>
+      run(host, name, how, (operation) =>
+        moves.request(operation, moveFrom(move), identityFrom(how)),
+      ),
+    delete: (name, how) =>
+      run(host, name, optionsFrom(how), (operation) => {
+        checkNames(optionsFrom(how), ['identity', 'signal'])
+        return deleteGroup(operation, identityFrom(optionsFrom(how)))
+      }),
+    describe: (name, waiting = {}) => run(host, name, waiting, describeGroup),
+    backup: (name, waiting = {}) => streamBackup(host, name, waiting),
+    restore: (name, backup, how = {}) =>
+      withBackup(backup, (chunks) =>
+        run(host, name, how, (operation) => {
+          checkNames(how, ['firstCommands', 'signal'])
+          checkOptional(how, { firstCommands: 'function' })
+          return load(host, operation, () => restoreGroup(operation, chunks, how))
+        }),
+      ),
+    recover: (name, how = {}) =>
+      run(host, name, how, (operation) => {
+        checkNames(how, ['firstCommands', 'openState', 'signal'])
+        checkOptional(how, { firstCommands: 'function', openState: 'function' })
+        return load(host, operation, () => recoverGroup(operation, how))
+      }),
+    setPeers: (peers) => host.setPeers(processesFrom(peers)),
+    status: () => statusOf(host),
+    metrics: () => [...hostMetrics(statusOf(host)), ...host.totals.toMetrics()],
+    stopped: host.stopped,
+    close: () => host.close(),
+    [Symbol.asyncDispose]: () => host.close(),
+  }
+}
+
+/** Checks a call, and names the group in its error. */
+async function run<Group extends HostedGroup, Value>(
+  host: Host<Group>,
+  name: string,
+  waiting: Waiting,
+  work: (operation: Operation<Group>) => Promise<Value>,
+): Promise<Value> {
+  const { replicas, signal } = host
+  checkGroupName(name)
+  checkWaiting(waiting)
+  using scope = waiting.signal ? new AbortScope(signal, waiting.signal) : null
+  const operation = { context: host, replicas, name, signal: scope?.signal ?? signal }
+  try {
+    operation.signal.throwIfAborted()
+    return await unlessAborted(work(operation), waiting.signal)
+  } catch (error) {
+    if (error instanceof StorageError) host.checkDirectory()
+    throw error === waiting.signal?.reason ? error : withGroup(name, error)
+  }
+}
+
+/** Runs a call that returns a loaded group. */
+async function load<Group extends HostedGroup, Value>(
+  { unloading, unloadEpoch }: Host<Group>,
+  { name, signal }: Operation<Group>,
+  work: () => Promise<Value>,
+): Promise<Value> {
+  if (unloadEpoch === undefined) return await work()
+  using _ = await unloading.admit(name, signal)
+  return await work().finally(() => unloading.noteRequest(name))
+}
+
+async function* streamBackup<Group extends HostedGroup>(
+  host: Host<Group>,
+  name: string,
+  waiting: Waiting,
+): AsyncGenerator<Uint8Array> {
+  const { replicas, unloading, signal } = host
+  checkGroupName(name)
+  checkWaiting(waiting)
+  using scope = new AbortScope(signal, waiting.signal)
+  try {
+    using hold = await unloading.admit(name, scope.signal)
+    for await (const chunk of backUpGroup({
+      context: host,
+      replicas,
+      name,
+      signal: scope.signal,
+    })) {
+      // The reader may never return. The node keeps the group loaded until the backup ends or fails.
+      hold[Symbol.dispose]()
+      yield chunk
+    }
+  } catch (error) {
+    throw withGroup(name, error)
+  }
+}
+
+function withGroup(name: string, error: unknown): unknown {
+  // A write that has failed may still be on the disk.
+  if (error instanceof StorageError && error.code === 'IO_FAILED')
+    return new RaftError('OUTCOME_UNKNOWN', inGroup(name, error.message), { cause: error })
+  if (!(error instanceof RaftError) || namesGroup(name, error.message)) return error
+  return new RaftError(error.code, inGroup(name, error.message), {
+    leader: error.leader,
+    cause: error,
+  })
+}

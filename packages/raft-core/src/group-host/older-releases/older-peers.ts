@@ -1,0 +1,41 @@
+/** Works with the hosts of release 0.8, and with processes that run release 0.7 or no host. */
+import { RaftError } from '../../errors.ts'
+import type { SharedState } from '../../shared-transport/group-transport.ts'
+import { parseReplicaId, processOf } from '../../shared-transport/replica-id.ts'
+import type { NodeId, Position } from '../../types.ts'
+import type { GroupRecord } from '../rules/records.ts'
+import type { View } from '../rules/view.ts'
+
+/** Whether the process was last seen with release 0.7, or with only a shared transport. */
+export function isWithoutHost({ links }: SharedState, process: NodeId): boolean {
+  const kind = links.get(process)?.monitor.kind
+  return kind === 'old' || kind === 'transport'
+}
+
+/** Throws unless the processes of these members can all run them. */
+export function checkGenerations(shared: SharedState, ids: readonly NodeId[]): void {
+  const outdated = ids.map(processOf).find((process) => isWithoutHost(shared, process))
+  if (outdated === undefined || ids.every((id) => parseReplicaId(id).generation === 0)) return
+  throw new RaftError(
+    'MEMBERSHIP_CHANGE_REFUSED',
+    'a process can have a second replica of a group only if all its members run a group host ' +
+      `of release 0.8 or later, and ${outdated} does not; nothing was changed`,
+  )
+}
+
+/**
+ * Whether the receiver of a report may have voted in its group, and then lost its directory unnoticed. It
+ * must then not help to elect a leader that lacks its entries.
+ */
+export function mayHaveVotedWithoutHost(
+  sender: GroupRecord,
+  group: View,
+  generation: number,
+): boolean {
+  return sender.predatesHost === true && generation === 0 && group.cluster !== null
+}
+
+/** Release 0.8 sends the index of a running replica only next to its view. */
+export function withIndex(view: View, { index }: Position): View {
+  return { index, ...view }
+}

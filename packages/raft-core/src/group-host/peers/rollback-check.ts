@@ -1,0 +1,165 @@
+/**
+ * Detects that this process's directory was lost, or replaced with an old copy. The process would have
+ * forgotten votes and acknowledged entries, so it must not take part in any group (thesis 3.8).
+ *
+ * Each start of a host is a *run*, with a random token. Every envelope has a *stamp*: the sender's run
+ * and its number of durable writes, and the latest such *write count* that it has seen from the receiver. A count
+ * that the receiver's directory does not reach proves a rollback. The stamp is checked before the
+ * envelope's messages, so a process never answers a peer that has counted a vote or entry which it lost.
+ */
+import { Reader, Writer } from '../../codec/bytes.ts'
+import type { GroupCatalog } from '../../contracts/group-catalog.ts'
+import { RaftError } from '../../errors.ts'
+import type { NodeId } from '../../types.ts'
+
+type WriteCount = readonly [run: number, writes: number]
+
+interface ProcessRecord {
+  readonly id: NodeId
+  /** The latest runs, oldest first, each with the number of writes at its start. */
+  readonly runs: readonly WriteCount[]
+  readonly peers: readonly (readonly [NodeId, WriteCount])[]
+  /** The counts beyond this directory that `allowRollback` has accepted. A peer may send one again. */
+  readonly accepted?: readonly (readonly [NodeId, WriteCount])[]
+  /** The evidence of a rollback. It is stored, because the witness may be down at the next start. */
+  readonly rollback?: string | undefined
+  readonly unloadEpoch?: number | undefined
+}
+
+const MAX_RUNS = 64
+const NO_COUNT: WriteCount = [0, 0]
+
+export class RollbackCheck {
+  /** Set once a rollback is known. */
+  rollback: string | undefined
+  /** True if the stored record is outdated. */
+  isChanged = true
+  /**
+   * The first of the consecutive runs that have unloaded replicas, or undefined if this run does not. Any
+   * other run, such as one of release 0.8, may have changed a replica without updating its record.
+   */
+  readonly unloadEpoch: number | undefined
+  readonly #catalog: GroupCatalog
+  readonly #run: number
+  readonly #runs: readonly WriteCount[]
+  readonly #counts: Map<NodeId, WriteCount>
+  /** The run of this process that each peer has named last, and that was found in the directory. */
+  readonly #checked = new Map<NodeId, number>()
+  readonly #accepted: Map<NodeId, WriteCount>
+  /** The peers whose counts were checked in this run before the latest save. */
+  #settled = new Set<NodeId>()
+  readonly #isAllowed: boolean
+  readonly #id: NodeId
+  /** A directory without groups has nothing to lose, and may just be a wrong location. It has no count. */
+  readonly #isUsed: () => boolean
+
+  /** Throws `WRONG_STORAGE` if the directory belongs to another process. */
+  constructor(
+    catalog: GroupCatalog,
+    { record, groups }: Awaited<ReturnType<GroupCatalog['load']>>,
+    options: {
+      readonly id: NodeId
+      readonly random: number
+      readonly allowRollback: boolean
+      readonly mayUnload: boolean
+    },
+  ) {
+    const { id, random, allowRollback } = options
+    const stored = JSON.parse(record ?? '{}') as Partial<ProcessRecord>
+    const { runs = [], peers = [], accepted = [], rollback } = stored
+    checkProcess(id, stored.id)
+    const [hasGroups, writesAtStart] = [groups.length > 0, catalog.writes]
+    this.#isUsed = () => hasGroups || catalog.writes > writesAtStart
+    this.#id = id
+    this.#catalog = catalog
+    // The number of writes distinguishes runs even if a test injects a constant `random`.
+    this.#run = 1 + Math.floor(random * 2 ** 52) + catalog.writes
+    this.#runs = [...runs, [this.#run, catalog.writes] as const].slice(-MAX_RUNS)
+    const epoch = allowRollback ? undefined : stored.unloadEpoch
+    this.unloadEpoch = options.mayUnload ? (epoch ?? this.#run) : undefined
+    this.#counts = new Map(peers)
+    this.#accepted = new Map(accepted)
+    this.#isAllowed = allowRollback
+    this.rollback = allowRollback ? undefined : rollback
+  }
+
+  stampFor(peer: NodeId): Uint8Array {
+    const writer = new Writer(40)
+    const ours = this.#isUsed() ? [this.#run, this.#catalog.writes] : NO_COUNT
+    const theirs = this.#counts.get(peer) ?? NO_COUNT
+    for (const value of [...ours, ...theirs, this.#checked.get(peer) ?? 0]) writer.u64(value)
+    return writer.finish()
+  }
+
+  /** Sets `rollback` if the stamp proves one. Throws a CodecError on invalid input. */
+  check(peer: NodeId, stamp: Uint8Array): void {
+    const reader = new Reader(stamp)
+    const theirs: WriteCount = [reader.u64(), reader.u64()]
+    const ours: WriteCount = [reader.u64(), reader.u64()]
+    const checkedRun = reader.u64()
+    if (!this.#reaches(ours) && String(this.#accepted.get(peer)) !== String(ours)) {
+      if (this.#isAllowed) this.#accepted.set(peer, ours)
+      this.noteRollback(`${JSON.stringify(peer)} has seen writes that it lacks`)
+    }
+    this.isChanged ||= this.#isAllowed && !this.#settled.has(peer)
+    if (this.rollback !== undefined) return
+    this.#checked.set(peer, ours[0])
+    // A peer's new run replaces the count only after the peer has checked that count.
+    const known = this.#counts.get(peer)
+    const isLater = known?.[0] === theirs[0] ? theirs[1] > known[1] : checkedRun === known?.[0]
+    if (theirs[0] === NO_COUNT[0] || (known !== undefined && !isLater)) return
+    this.#counts.set(peer, theirs)
+    this.isChanged = true
+  }
+
+  noteRollback(evidence: string): void {
+    if (this.#isAllowed) return
+    this.rollback ??= evidence
+    this.isChanged = true
+  }
+
+  async save(): Promise<void> {
+    this.isChanged = false
+    const record = {
+      id: this.#id,
+      runs: this.#runs,
+      peers: [...this.#counts],
+      accepted: [...this.#accepted],
+      rollback: this.rollback,
+      unloadEpoch: this.unloadEpoch,
+    }
+    const checked = new Set(this.#checked.keys())
+    await this.#catalog.saveProcess(JSON.stringify(record satisfies ProcessRecord))
+    this.#settled = checked
+  }
+
+  /** Whether a start without `allowRollback` would accept this peer's count. */
+  isSettled(peer: NodeId): boolean {
+    return !this.#isAllowed || peer === this.#id || this.#settled.has(peer)
+  }
+
+  #reaches([run, writes]: WriteCount): boolean {
+    if (run === NO_COUNT[0]) return true
+    const at = this.#runs.findLastIndex(([known]) => known === run)
+    if (at < 0 && this.#runs.length < MAX_RUNS) return false
+    // A run that is no longer listed must precede the first one.
+    return writes <= (this.#runs[at + 1]?.[1] ?? this.#catalog.writes)
+  }
+}
+
+export function checkProcess(id: NodeId, owner: NodeId = id): void {
+  if (owner === id) return
+  throw new RaftError(
+    'WRONG_STORAGE',
+    `the directory belongs to the process ${JSON.stringify(owner)}, not to ${JSON.stringify(id)}, and was not changed: start each process with its own directory`,
+  )
+}
+
+export function rollbackError(id: NodeId, evidence: string): RaftError {
+  return new RaftError(
+    'WRONG_STORAGE',
+    `the directory of the process ${JSON.stringify(id)} was lost or is an old copy (${evidence}), so ` +
+      'it must not vote in any group. Check the location. If the right directory is lost, start a ' +
+      'process with a new id and an empty directory, and move the groups to it',
+  )
+}

@@ -1,0 +1,401 @@
+import type { CatalogEntry } from '../../contracts/group-catalog.ts'
+import type { Contact, Need } from '../../shared-transport/dispatcher.ts'
+import { formatReplicaId, processOf } from '../../shared-transport/replica-id.ts'
+import type { NodeId } from '../../types.ts'
+import { AbortScope, nextTurn, sleep } from '../../waiting.ts'
+import { inGroup } from '../../warnings.ts'
+import type { HostContext } from '../context.ts'
+import type { HostedGroup } from '../contract.ts'
+import { joinWithoutHost } from '../older-releases/fallbacks.ts'
+import { isWithoutHost } from '../older-releases/older-peers.ts'
+import { recordOf } from '../older-releases/stored-records.ts'
+import type { Patience, Requests } from '../peers/requests.ts'
+import { applyEvidence, listedGeneration } from '../rules/evidence.ts'
+import { isSameGroup, isSuperseded } from '../rules/identity.ts'
+import { findUnconfirmed, latestView, type Poll } from '../rules/poll.ts'
+import { positionIn, type ReplicaPosition } from '../rules/position.ts'
+import {
+  type GroupRecord,
+  hasPendingWork,
+  isDeletedIn,
+  isUnloaded,
+  NO_RECORD,
+} from '../rules/records.ts'
+import {
+  hasEnded,
+  hasNoWrites,
+  isElecting,
+  liveView,
+  type Report,
+  reportedPeers,
+} from '../rules/reports.ts'
+import { membersOf } from '../rules/view.ts'
+import { leaderPriorityOf } from './leader-priority.ts'
+import { Replica } from './replica.ts'
+import { UnloadedRecords } from './unloaded-records.ts'
+
+/** How long a report waits for its replica to start, which shows the replica's members. */
+const START_WAIT_MS = 500
+/** How long a closing host gives its active groups before it closes the others. */
+const TRANSFER_WAIT_MS = 1_000
+const CLOSE_BATCH = 100
+
+export type ExchangeOptions = Patience & Pick<Report, 'isPassive'>
+
+/** The replicas of a process. Keeps them consistent with what the other processes report. */
+export class Replicas<Group extends HostedGroup> {
+  readonly unloaded: UnloadedRecords = new UnloadedRecords()
+  /** The unloaded replicas that differ from another member, and wait for the pacer. */
+  readonly outdated: Set<string> = new Set()
+  readonly #context: HostContext<Group>
+  readonly #requests: Requests
+  readonly #replicas = new Map<string, Replica<Group>>()
+  /** The records of the names without a replica, which need no work and much less memory. */
+  readonly #ended = new Map<string, GroupRecord>()
+  /** When this start of the host has learned of the latest deletion of each name. */
+  readonly #deletedAtMs = new Map<string, number>()
+  /** The names for which the host has warned that it cannot join. */
+  readonly #warned = new Set<string>()
+  /** The calls in progress that would start a group, by name. */
+  readonly #claims = new Map<string, readonly string[]>()
+
+  constructor(context: HostContext<Group>, requests: Requests, entries: readonly CatalogEntry[]) {
+    this.#context = context
+    this.#requests = requests
+    for (const entry of entries) {
+      const { name, hasStorage } = entry
+      const record = recordOf(entry)
+      if (isUnloaded(record, context.unloadEpoch) && !hasPendingWork(record))
+        this.unloaded.add(name, record, entry.record as string)
+      else if (hasStorage || hasPendingWork(record))
+        this.#replicas.set(name, new Replica(context, name, record, hasStorage))
+      else this.#ended.set(name, record)
+    }
+  }
+
+  get size(): number {
+    return this.#replicas.size
+  }
+
+  /** The object of an unloaded replica is temporary, so do not keep it across an `await`. */
+  get(name: string): Replica<Group> | undefined {
+    const record = this.unloaded.take(name)
+    if (record !== undefined)
+      this.#replicas.set(name, new Replica(this.#context, name, record, true))
+    return this.#replicas.get(name)
+  }
+
+  /** Whether this process stores a replica of the group. */
+  has(name: string): boolean {
+    return this.unloaded.peek(name) !== undefined || this.#replicas.get(name)?.isLive === true
+  }
+
+  /** Omits the replicas in `unloaded`. */
+  values(): Iterable<Replica<Group>> {
+    return this.#replicas.values()
+  }
+
+  /** Changes a replica exclusively. */
+  async change<Value>(
+    name: string,
+    work: (replica: Replica<Group>) => Promise<Value>,
+  ): Promise<Value> {
+    const replica = this.get(name) ?? new Replica(this.#context, name, this.#recordOf(name), false)
+    this.#replicas.set(name, replica)
+    try {
+      return await replica.change(async () => {
+        const { record } = replica
+        const result = await work(replica)
+        if (replica.record.deleted.some((tombstone) => !isDeletedIn(record, tombstone)))
+          this.#deletedAtMs.set(name, this.#context.shared.environment.now())
+        return result
+      })
+    } finally {
+      this.forgetIfUnused(replica)
+    }
+  }
+
+  /** Keeps only the record of a replica that is deleted or unloaded. */
+  forgetIfUnused(replica: Replica<Group>): void {
+    const { name, record, hasStorage, isChanging } = replica
+    if (isChanging || hasPendingWork(record) || this.#replicas.get(name) !== replica) return
+    if (hasStorage && !replica.isUnloaded) return
+    this.#replicas.delete(name)
+    if (hasStorage) this.unloaded.add(name, record)
+    else if (record !== NO_RECORD) this.#ended.set(name, record)
+  }
+
+  #recordOf(name: string): GroupRecord {
+    return (
+      this.#replicas.get(name)?.record ??
+      this.unloaded.get(name) ??
+      this.#ended.get(name) ??
+      NO_RECORD
+    )
+  }
+
+  #unloadedRecord(name: string): GroupRecord | undefined {
+    const record = this.#recordOf(name)
+    return isUnloaded(record, this.#context.unloadEpoch) ? record : undefined
+  }
+
+  positionOf(name: string): ReplicaPosition {
+    const position = this.unloaded.peek(name)?.position
+    if (position !== undefined) return position
+    const report = this.reportOn(name)
+    return positionIn(report, isUnloaded(report, this.#context.unloadEpoch))
+  }
+
+  /** Loads a replica that differs from another member. The poll finds a deletion or a removal. */
+  updateSoon(name: string): void {
+    const { shared, spawn } = this.#context
+    const update = (): void => {
+      this.get(name)?.resume()
+      spawn(name, this.poll(name, { isBrief: true }))
+    }
+    if (this.#unloadedRecord(name) === undefined) return
+    this.outdated.add(name)
+    shared.pacer.add(name, update, false)
+  }
+
+  reportOn(name: string): Report {
+    const report = this.#replicas.get(name)?.report ?? { ...this.#recordOf(name), replica: null }
+    // Only this host can tell whether the record is from an earlier epoch.
+    const unloadedIn = isUnloaded(report, this.#context.unloadEpoch) ? report.unloadedIn : undefined
+    return { ...report, unloadedIn, claims: this.#claims.get(name) } as Report
+  }
+
+  /** Whether `process` has been silent since before this process learned of the name's latest deletion. */
+  isSilentSinceDeletion(name: string, process: NodeId): boolean {
+    const { environment, links } = this.#context.shared
+    const sinceMs = environment.now() - (this.#deletedAtMs.get(name) ?? -Infinity)
+    return links.get(process)?.monitor.isSilent(sinceMs) ?? false
+  }
+
+  /** Shows a call in this process's reports until it is disposed (see `checkClaims`). */
+  claim(name: string, claim: string): Disposable {
+    this.#claims.set(name, [...(this.#claims.get(name) ?? []), claim])
+    return {
+      [Symbol.dispose]: () => {
+        const claims = this.#claims.get(name) ?? []
+        if (claims.length > 1) this.#claims.set(name, claims.toSpliced(claims.indexOf(claim), 1))
+        else this.#claims.delete(name)
+      },
+    }
+  }
+
+  /** Completes interrupted recoveries, and flags every replica if the directory may be an old copy. */
+  async prepare(): Promise<void> {
+    const prepare = async (replica: Replica<Group>): Promise<void> => {
+      // The replica reports the failure and retries, but that would clear a later `isRolledBack`.
+      await replica.settleRecovery().catch((error: unknown) => {
+        if (this.#context.allowRollback) throw error
+      })
+      if (this.#context.allowRollback && replica.isLive && replica.record.isRolledBack !== true)
+        await replica.update({ isRolledBack: true })
+    }
+    await Promise.all(Array.from(this.#replicas.values(), prepare))
+  }
+
+  /** A group then usually starts first on its preferred process, and needs no leadership transfer. */
+  startAll(): void {
+    const { id, shared } = this.#context
+    const stored = [...this.#replicas.values()].filter(({ hasStorage }) => hasStorage)
+    const ranked = stored.map((replica) => ({ replica, rank: leaderPriorityOf(replica.name, id) }))
+    for (const { replica } of ranked.sort((a, b) => b.rank - a.rank))
+      shared.pacer.add(replica.name, () => this.get(replica.name)?.resume(), false)
+  }
+
+  /** Closing thousands of paused replicas would delay the leadership transfers, so those go first. */
+  async close({ isOrderly }: { readonly isOrderly: boolean }): Promise<void> {
+    const { shared } = this.#context
+    const all = [...this.#replicas.values()]
+    const first = all.filter(({ isPaused, isStarted }) => isOrderly && isStarted && !isPaused)
+    shared.isClosing = true
+    if (first.length > 0) {
+      using waiting = new AbortScope()
+      const closing = Promise.all(first.map((replica) => replica.close()))
+      await Promise.race([closing, sleep(shared.environment, TRANSFER_WAIT_MS, waiting.signal)])
+    }
+    const closing: Promise<void>[] = []
+    for (let at = 0; at < all.length; at += CLOSE_BATCH) {
+      // Peers still need replies, to learn quickly that a requested group has lost its leader.
+      if (at > 0 && isOrderly) await nextTurn(shared.environment)
+      closing.push(...all.slice(at, at + CLOSE_BATCH).map((replica) => replica.close()))
+    }
+    await Promise.all(closing)
+  }
+
+  /** Exchanges reports with a process. Resolves with its report, or null if it does not reply. */
+  async exchange(
+    name: string,
+    process: NodeId,
+    options: ExchangeOptions = {},
+  ): Promise<Report | null> {
+    const { isPassive } = options
+    const own = { ...this.reportOn(name), isPassive }
+    const report = await this.#requests.call(process, 'exchange', [name, own], options)
+    if (report !== null) await this.accept(name, { ...report, isPassive }, process)
+    return report
+  }
+
+  /** Exchanges reports with all other processes. The result also has this process's report. */
+  async poll(name: string, options?: ExchangeOptions): Promise<Poll> {
+    const others = this.#context.peers().filter(({ id }) => id !== this.#context.id)
+    const reports = others.map(
+      async ({ id }) => [id, await this.exchange(name, id, options)] as const,
+    )
+    return new Map(await Promise.all(reports)).set(this.#context.id, this.reportOn(name))
+  }
+
+  /** Like `poll`, but also records the deletions that a majority has confirmed. */
+  async announce(name: string, options?: ExchangeOptions): Promise<Poll> {
+    if (this.#replicas.get(name)?.isStopped) await this.change(name, (replica) => replica.readLog())
+    const poll = await this.poll(name, options)
+    await this.change(name, async (replica) => {
+      const { record } = replica
+      const deleted = record.deleted.map((tombstone) =>
+        tombstone.isPending === true && findUnconfirmed(tombstone, poll) === null
+          ? { ...latestView(tombstone, poll), isPending: undefined }
+          : tombstone,
+      )
+      if (deleted.some((tombstone, at) => tombstone !== record.deleted[at]))
+        await replica.save({ ...record, deleted })
+      await replica.readLog()
+    })
+    return poll
+  }
+
+  /** Deletes or creates the replica if another process's report requires that. */
+  async accept(name: string, report: Report, process?: NodeId): Promise<void> {
+    // A restore takes long, and the sender must learn in the meantime that the name is in use.
+    if (this.#recordOf(name).state === 'importing') return
+    if (!this.#mayStayUnloaded(name, report)) await this.#awaitStart(name)
+    const isCreated = await this.change(name, async (replica) => {
+      await this.#applyEvidence(replica, report)
+      replica.wakeIfNeeded(report, process)
+      // The sender cannot join, so this replica's creation may need a repair.
+      replica.needsPoll ||=
+        hasNoWrites(replica.state) && hasEnded(report, replica.record.generation)
+      // An old copy waits for a leader, which the sender may elect and unload again before the next poll.
+      replica.needsPoll ||= replica.record.isRolledBack === true && isElecting(report)
+      return await this.#joinIfListed(replica, report)
+    })
+    if (isCreated) await this.#awaitStart(name)
+  }
+
+  /** Only a running replica can prove that the sender was removed. */
+  #mayStayUnloaded(name: string, report: Report): boolean {
+    const [own, theirs] = [this.#unloadedRecord(name)?.identity, liveView(report)]
+    if (report.isPassive !== true || own === undefined) return false
+    return theirs === undefined || String(membersOf(own)) === String(membersOf(theirs))
+  }
+
+  async #applyEvidence(replica: Replica<Group>, report: Report): Promise<void> {
+    const find = (): GroupRecord | null =>
+      applyEvidence(this.#context.id, replica.record, replica.report, report)
+    // Each tombstone changes the record at most once, and so does the rest of the report.
+    for (let left = report.deleted.length + 1; left > 0; left--) {
+      await replica.readLog()
+      const changed = find()
+      if (changed === null) return
+      if (changed.state !== 'gone') await replica.save(changed)
+      else {
+        // The record must have the replica's final view.
+        await replica.stopForDeletion()
+        const final = find()
+        await replica.discard(final?.state === 'gone' ? final : changed)
+      }
+    }
+    await replica.readLog()
+  }
+
+  async #joinIfListed(replica: Replica<Group>, report: Report): Promise<boolean> {
+    const { id, allowRollback, awaitedPeers } = this.#context
+    const { record, isLive, view } = replica
+    const generation = listedGeneration(id, record, report)
+    const identity = liveView(report)
+    if (generation < 0 || identity === undefined) return false
+    if (isLive && generation <= record.generation && (!view || isSameGroup(view, identity)))
+      return false
+    if (record.isRolledBack || (isLive && view && isSuperseded(identity, view))) return false
+    if (isLive || generation <= record.generation) {
+      // A sender without entries may still start again with a later generation: see `findCreationRepair`.
+      if (identity.cluster !== null || generation > record.generation) this.#warnOfObstacle(replica)
+      return false
+    }
+    const peers = reportedPeers(report)
+    const isFounder = identity.cluster === null && (report.replica?.isInitial ?? true)
+    const isBeingCreated =
+      isFounder &&
+      report.claims !== undefined &&
+      !identity.voters.some((voter) => awaitedPeers().includes(processOf(voter)))
+    // A new member starts as a learner, so an old copy may have forgotten a voter's replica.
+    const wasVoter = !isBeingCreated && identity.voters.includes(formatReplicaId(id, generation))
+    const fields = {
+      generation,
+      state: 'live',
+      identity,
+      founders: isFounder ? peers : undefined,
+      joinedTerm: identity.term,
+      isRolledBack: (allowRollback && wasVoter) || undefined,
+      predatesHost: report.predatesHost,
+    } as const
+    await replica.create(fields, [report])
+    replica.start({ contacts: peers })
+    return true
+  }
+
+  #warnOfObstacle({ name, isLive }: Replica<Group>): void {
+    // A call in progress on this process, such as `create`, may still replace its replica.
+    if (this.#warned.has(name) || this.#claims.has(name)) return
+    this.#warned.add(name)
+    const obstacle = isLive
+      ? 'it has a replica of another group of this name. If that group is obsolete, delete it here'
+      : 'an earlier group of this name has used the same node id here. Call move with this process as to'
+    this.#context.warn(
+      inGroup(name, `this process is a member, but cannot join, because ${obstacle}`),
+    )
+  }
+
+  async #awaitStart(name: string): Promise<void> {
+    const { shared, signal } = this.#context
+    const replica = this.get(name)
+    if (replica === undefined || !replica.isLive || replica.group !== null) return
+    using waiting = new AbortScope(signal)
+    const start = (): Promise<unknown> => Promise.allSettled([this.get(name)?.get()])
+    // Replacing a process concerns all of its groups, which must not be loaded at the same time.
+    const starting =
+      replica.isUnloaded && !replica.isChanging
+        ? new Promise((resolve) => shared.pacer.add(name, () => resolve(start()), true))
+        : start()
+    await Promise.race([starting, sleep(shared.environment, START_WAIT_MS, waiting.signal)])
+  }
+
+  /** Starts a replica that a peer needs. Returns false unless the replica is stored here. */
+  noteNeeded(name: string, generation: number, need: Need): boolean {
+    const replica = this.get(name)
+    if (!replica?.isLive || replica.record.generation !== generation) return false
+    if (replica.isStopped || replica.isStarted) return true
+    if (need === 'now') replica.resume()
+    else this.#context.shared.pacer.add(name, () => this.get(name)?.resume(), need === 'soon')
+    return true
+  }
+
+  /** Handles a Raft message for a replica that is not running, or has not admitted it. */
+  noteContact({ name, from, generation, mayCreate, hadEntries }: Contact): void {
+    const { spawn, onRollback, allowRollback } = this.#context
+    const replica = this.get(name)
+    const record = this.#recordOf(name)
+    if (replica?.isLive && generation === record.generation) {
+      if (replica.member !== null) spawn(name, this.exchange(name, from))
+      return
+    }
+    if (replica?.isChanging) return
+    if (hadEntries && generation > record.generation && !allowRollback)
+      onRollback(inGroup(name, 'its leader has replicated entries to it, but it has no replica'))
+    else if (!isWithoutHost(this.#context.shared, from)) spawn(name, this.exchange(name, from))
+    // Without a host, the sender cannot check this directory, so its message must rule out earlier votes.
+    else if (mayCreate && generation === 0) spawn(name, this.change(name, joinWithoutHost))
+  }
+}

@@ -1,0 +1,13 @@
+import { RaftError } from '../../errors.ts'
+
+/** Creates the error for a call that has taken effect, whose code must not deny that. */
+export function effectError(effect: string, cause: unknown): RaftError {
+  if (cause instanceof RaftError && cause.code === 'STOPPED') return cause
+  const why = cause instanceof Error ? cause.message : String(cause)
+  return new RaftError('OUTCOME_UNKNOWN', `${effect}, but the call then failed: ${why}`, { cause })
+}
+
+/** Awaits the rest of a call that has taken effect. */
+export function afterEffect<Value>(effect: string, rest: Promise<Value>): Promise<Value> {
+  return rest.catch((cause: unknown) => Promise.reject(effectError(effect, cause)))
+}

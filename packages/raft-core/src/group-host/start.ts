@@ -1,0 +1,36 @@
+import { wrongType } from '../checks.ts'
+import { checkHostOptions, processesFrom } from './calls/arguments.ts'
+import { methodsOf } from './calls/methods.ts'
+import type { GroupHostOptions, HostedGroup, RunningGroupHost } from './contract.ts'
+import { Host } from './host.ts'
+import { findOwner } from './older-releases/stored-records.ts'
+
+/**
+ * Starts the host of a process. Resolves once it accepts connections. The groups in its directory start
+ * in the background, at a limited rate, and earlier if they are requested.
+ *
+ * Rejects with `WRONG_STORAGE` if the directory is known to be an old copy, with a `StorageError` if it
+ * cannot be opened, and if the transport fails to start.
+ *
+ * @example
+ * await using disk = sharedLevelStorage({ location: 'data' })
+ * await using host = await startGroupHost({
+ *   transport, disk, peers,
+ *   start: (options) => startKvStore({ ...options, stateMachine: kvStateMachine() }),
+ * })
+ * const room = await host.create('room-7', ['a', 'b', 'c'])
+ */
+export async function startGroupHost<Group extends HostedGroup>(
+  options: GroupHostOptions<Group>,
+): Promise<RunningGroupHost<Group>> {
+  const warn = checkHostOptions(options)
+  const { disk } = options
+  const catalog = disk?.catalog
+  if (catalog === undefined) throw wrongType('disk', 'the result of sharedLevelStorage', disk)
+  const peers = processesFrom(options.peers)
+  const stored = await catalog.load()
+  const owner = stored.record === null ? await findOwner(disk, stored.groups) : undefined
+  const host = new Host(options, { warn, peers, catalog, stored, owner })
+  await host.start()
+  return methodsOf(host)
+}
