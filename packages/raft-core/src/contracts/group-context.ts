@@ -55,7 +55,11 @@ export interface GroupMember {
     readonly peers: readonly { readonly id: NodeId; readonly matchIndex: LogIndex }[]
     termAt(index: LogIndex): Term
   }
-  readonly options: { readonly electionTicks: number; readonly tickMs: number }
+  readonly options: {
+    readonly electionTicks: number
+    readonly tickMs: number
+    readonly reads: string
+  }
   /** Whether no request is waiting, and the node is idle, is blocked, or has no leader. */
   isQuiet(): boolean
   /** Whether the node is not the leader, and waits for its disk or its state machine. */
@@ -66,6 +70,8 @@ export interface GroupMember {
   fitnessOf(id: NodeId): number
   /** On a leader, whether any follower is unresponsive, blocked or catching up. */
   lacksFollower(): boolean
+  /** The node's `snapshotFailure`, or null. */
+  snapshotFailure(): string | null
   /** The time after which a paused node has work to do even if nothing happens, or Infinity. */
   ticksUntilWork(): number
   /** Reports to a paused leader which followers would reply to heartbeats. */

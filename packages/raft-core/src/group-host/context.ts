@@ -23,13 +23,16 @@ export interface HostContext<Group extends HostedGroup> {
   /** Aborted when the host stops. */
   readonly signal: AbortSignal
   readonly warn: Warn
-  readonly allowRollback: boolean
+  /** True during a restore with `allowRollback`, when the directory may lack replicas that have voted. */
+  readonly isRestoring: boolean
   /** The processes that have not connected since a start with `allowRollback`. */
   readonly awaitedPeers: () => readonly NodeId[]
   /** Undefined unless the host unloads replicas. Records with another value do not count as unloaded. */
   readonly unloadEpoch: number | undefined
   self(): Peer
   peers(): readonly Peer[]
+  /** Whether a process is down, unresponsive or unknown. */
+  readonly isLost: (process: NodeId) => boolean
   /** Runs background work for a group. A failure becomes a warning. */
   readonly spawn: (name: string, work: Promise<unknown>) => void
   /** Called when a replica begins to start, and when it has stopped. */

@@ -48,10 +48,11 @@ export interface GroupHostOptions<Group extends HostedGroup> extends Pick<
   readonly onWarning?: ((message: string) => void) | undefined
   /**
    * Declares that the directory is an old copy. Its replicas do not serve until the hosts have rebuilt
-   * each group from its most recent copy, and writes that no copy has are lost. Remove the option once
-   * `status().rollback.awaitedPeers` is empty. Default false.
+   * each group from its most recent copy, and writes that no copy has are lost. Pass a label for this
+   * restore, such as its date. A label acts once per directory, so it can stay set. `true` rebuilds the
+   * replicas at every start. Default false.
    */
-  readonly allowRollback?: boolean | undefined
+  readonly allowRollback?: string | boolean | undefined
   /**
    * Unloads a replica that has been paused, and not requested with `get`, for this many milliseconds. It
    * then stays on disk, also after a restart, until it is needed. At least 1,000. Default: never.
@@ -135,10 +136,13 @@ export interface GroupHostStatus {
   /**
    * The number of groups that lack a member, because its process is down or unresponsive. A group's
    * leader also counts a member that has not started, has failed, is catching up, or has a stalled disk.
+   * A group also counts while it is rebuilt, and while its unloaded replicas differ.
    */
   readonly degraded?: number
+  /** The names of the `degraded` groups. */
+  readonly degradedGroups?: readonly string[]
   /**
-   * The number of groups that are only on disk. They are never `failed` or `leaderless`, because corruption
+   * The number of groups that are only on disk. They are never `failed`, because corruption
    * in their data is not found until they are loaded.
    */
   readonly unloaded?: number
@@ -146,19 +150,21 @@ export interface GroupHostStatus {
   readonly waitingCalls?: number
   /** The other processes in `peers`. */
   readonly peers?: readonly HostPeerStatus[]
-  /** The running groups that know no leader. */
+  /** The running groups that know no leader, and the unloaded ones that cannot elect one. */
   readonly leaderless: readonly string[]
   /** The groups that have failed to start, to run or to be deleted, and that will be retried. */
   readonly failed: readonly { readonly name: string; readonly error: Error }[]
+  /** The running groups whose latest snapshot has failed or stalled, so that their logs keep growing. */
+  readonly failedSnapshots?: readonly { readonly name: string; readonly message: string }[]
   /** The sizes of the queues that `maxQueuedBytes` limits. */
   readonly queuedBytes: {
     readonly proposals: number
     readonly sending: number
     readonly writing: number
   }
-  /** Present while `allowRollback` is set, or groups are being rebuilt after it. */
+  /** Present during a restore with `allowRollback`, and while this process rebuilds groups after one. */
   readonly rollback?: {
-    /** The processes that have not connected yet. Once there are none, remove `allowRollback`. */
+    /** The processes that have not connected yet. */
     readonly awaitedPeers: readonly NodeId[]
     /** The groups whose rebuild this process has yet to complete. */
     readonly groups: readonly string[]
@@ -295,4 +301,7 @@ export interface RunningGroupHost<Group extends HostedGroup> extends StartedGrou
    * has run. No metric has a label per group.
    */
   metrics(): readonly Metric[]
+
+  /** Reports the state of all groups and peers, without contacting other processes. */
+  status(): GroupHostStatus & Required<Omit<GroupHostStatus, 'rollback'>>
 }

@@ -16,9 +16,15 @@ import { type Calls, Requests } from './peers/requests.ts'
 import { checkProcess, RollbackCheck, rollbackError } from './peers/rollback-check.ts'
 import { Replicas } from './replicas/replicas.ts'
 import { Unloading } from './replicas/unloading.ts'
+import { needsRebuild } from './rules/records.ts'
 
 /** The interval at which the host looks for replicas without a leader, and saves its peers' write counts. */
 const CHECK_MS = 1_000
+/** A restore ends after this many checks in which all peers were up, and no group needed a rebuild. */
+const RESTORE_CHECKS = 60
+
+const REBUILDS = 'allowRollback is set, so this start rebuilds every replica'
+const REBUILDS_ALWAYS = `${REBUILDS}: remove it once status().rollback.awaitedPeers is empty, or use a label, which acts only once`
 
 interface Setup {
   readonly warn: Warn
@@ -44,7 +50,6 @@ export class Host<Group extends HostedGroup> implements HostContext<Group> {
   readonly moves: Moves<Group>
   readonly unloading: Unloading<Group>
   readonly positions: PositionCheck<Group>
-  readonly allowRollback: boolean
   readonly unloadEpoch: number | undefined
   readonly #stopping = new AbortController()
   readonly signal: AbortSignal = this.#stopping.signal
@@ -57,7 +62,9 @@ export class Host<Group extends HostedGroup> implements HostContext<Group> {
   readonly #stopChecks: () => void
   #peers: readonly Peer[]
   #self: Peer
+  #isPrepared = false
   #isStarted = false
+  #quietChecks = 0
   #saving: Promise<unknown> | null = null
   #closing: Promise<void> | null = null
 
@@ -75,11 +82,10 @@ export class Host<Group extends HostedGroup> implements HostContext<Group> {
     this.network = network
     this.shared = state
     this.budgets = budgets
-    this.allowRollback = options.allowRollback ?? false
     this.#rollbacks = new RollbackCheck(catalog, stored, {
       id,
       random: environment.random(),
-      allowRollback: this.allowRollback,
+      allowRollback: options.allowRollback ?? false,
       mayUnload: (options.unloadAfterMs ?? options.maxLoadedGroups) !== undefined,
     })
     this.unloadEpoch = this.#rollbacks.unloadEpoch
@@ -96,12 +102,12 @@ export class Host<Group extends HostedGroup> implements HostContext<Group> {
     const rollbacks = this.#rollbacks
     try {
       if (rollbacks.rollback !== undefined) throw rollbackError(this.id, rollbacks.rollback)
-      if (this.allowRollback)
-        this.warn(
-          'allowRollback is set, so this start rebuilds every replica: remove it once status().rollback.awaitedPeers is empty',
-        )
+      if (rollbacks.isOldCopy)
+        this.warn(this.options.allowRollback === true ? REBUILDS_ALWAYS : REBUILDS)
+      // The label must not be stored before every replica is known as an old copy.
+      await this.replicas.prepare(rollbacks)
+      this.#isPrepared = true
       await rollbacks.save()
-      await this.replicas.prepare()
       await this.network.start()
       this.#isStarted = true
     } catch (error) {
@@ -127,6 +133,10 @@ export class Host<Group extends HostedGroup> implements HostContext<Group> {
     this.#rollbacks.isChanged = true
   }
 
+  get isRestoring(): boolean {
+    return this.#rollbacks.isRestoring
+  }
+
   self(): Peer {
     return this.#self
   }
@@ -137,6 +147,9 @@ export class Host<Group extends HostedGroup> implements HostContext<Group> {
 
   readonly awaitedPeers = (): readonly NodeId[] =>
     this.#peers.flatMap(({ id }) => (this.#rollbacks.isSettled(id) ? [] : id))
+
+  readonly isLost = (process: NodeId): boolean =>
+    process !== this.id && (this.shared.links.get(process)?.monitor.isLost() ?? true)
 
   readonly spawn = (name: string, work: Promise<unknown>): void => {
     work.catch((error: unknown) => this.#onError(name, error))
@@ -186,13 +199,23 @@ export class Host<Group extends HostedGroup> implements HostContext<Group> {
   }
 
   #check(): void {
-    if (this.#isStarted)
-      for (const each of [this.#maintenance, this.positions, this.unloading]) each.check()
+    if (!this.#isStarted) return
+    if (this.isRestoring) this.#checkRestore()
+    for (const each of [this.#maintenance, this.positions, this.unloading]) each.check()
     if (this.#rollbacks.isChanged)
       this.#saving ??= this.#rollbacks.save().then(
         () => (this.#saving = null),
         (error: Error) => this.#stop(error),
       )
+  }
+
+  /** Only the other members know of a replica that the copy lacks, and they report it at a limited rate. */
+  #checkRestore(): void {
+    const isWaiting =
+      this.awaitedPeers().length > 0 || this.#peers.some(({ id }) => this.isLost(id))
+    const isRebuilding = [...this.replicas.values()].some(({ record }) => needsRebuild(record))
+    this.#quietChecks = isWaiting || isRebuilding ? 0 : this.#quietChecks + 1
+    if (this.#quietChecks >= RESTORE_CHECKS) this.#rollbacks.endRestore()
   }
 
   #onError(name: string, error: unknown): void {
@@ -227,7 +250,7 @@ export class Host<Group extends HostedGroup> implements HostContext<Group> {
     this.#requests.close()
     await Promise.all([...disconnecting, replicas.close({ isOrderly: cause === null })])
     await attempt(network.close())
-    if (this.#rollbacks.isChanged) await attempt(this.#rollbacks.save())
+    if (this.#isPrepared && this.#rollbacks.isChanged) await attempt(this.#rollbacks.save())
     await this.#saving
     this.#reportStop(cause ?? failures[0] ?? null)
   }

@@ -182,6 +182,7 @@ export class RunLoop<Result> {
         mayPause: (follower) => needsNoTicks(stateOf(raft), follower),
         fitnessOf: (id) => fitnessOf(stateOf(raft), id),
         lacksFollower: () => lacksFollower(stateOf(raft)),
+        snapshotFailure: () => this.#snapshots.failure,
         ticksUntilWork: () => ticksUntilWork(stateOf(raft)),
         setResponsive(isResponsive) {
           raft.passIdleTime(environment.now())

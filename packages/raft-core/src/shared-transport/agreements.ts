@@ -1,8 +1,12 @@
 /** The agreements to pause that a node has with the other members, and whether they still hold. */
 import type { GroupMember } from '../contracts/group-context.ts'
+import type { Environment } from '../environment.ts'
 import { quorumValue } from '../protocol/quorum.ts'
 import type { NodeId } from '../types.ts'
 import type { Route } from './links.ts'
+
+/** A member that has deferred is asked again after this time, because its `hello` may have been lost. */
+const DEFERRAL_MS = 60_000
 
 interface Agreement {
   isConfirmed: boolean
@@ -14,10 +18,12 @@ interface Agreement {
 export class Agreements {
   readonly #member: GroupMember
   readonly #routes: ReadonlyMap<NodeId, Route>
+  readonly #environment: Environment
   /** On a leader, the followers that it has asked. On a paused follower, its leader. */
   readonly #byRoute = new Map<Route, Agreement>()
 
-  constructor(member: GroupMember, routes: ReadonlyMap<NodeId, Route>) {
+  constructor(member: GroupMember, routes: ReadonlyMap<NodeId, Route>, environment: Environment) {
+    this.#environment = environment
     this.#member = member
     this.#routes = routes
   }
@@ -57,7 +63,16 @@ export class Agreements {
   awaited(): readonly Route[] {
     const routes = this.#member.raft.peers.flatMap(({ id }) => this.#routes.get(id) ?? [])
     const hasAgreed = ({ id }: Route): boolean => this.holds(id) && this.#member.mayPause(id)
-    return routes.filter((route) => !hasAgreed(route) && !this.isLost(route) && !isDeferred(route))
+    return routes.filter(
+      (route) => !hasAgreed(route) && !this.isLost(route) && !this.#isDeferred(route),
+    )
+  }
+
+  /** Returns the members that are being loaded, and will then need this node. */
+  loading(): readonly Route[] {
+    return [...this.#routes.values()].filter(
+      (route) => route.deferral?.isLoading && this.#isDeferred(route) && !this.isLost(route),
+    )
   }
 
   /** Whether the node and its leader, or a leader and its followers, can stay paused. */
@@ -71,7 +86,9 @@ export class Agreements {
   canElect(): boolean {
     return this.#isQuorum((voter) => {
       const route = this.#routes.get(voter)
-      return route === undefined || !(this.isLost(route) || (route.isAbsent && isDeferred(route)))
+      return (
+        route === undefined || !(this.isLost(route) || (route.isAbsent && this.#isDeferred(route)))
+      )
     })
   }
 
@@ -80,13 +97,13 @@ export class Agreements {
     return link.monitor.isLost(electionTicks * tickMs)
   }
 
+  #isDeferred({ deferral, link }: Route): boolean {
+    if (deferral?.interruptions !== link.monitor.interruptions) return false
+    return this.#environment.now() - deferral.atMs < DEFERRAL_MS
+  }
+
   #isQuorum(counts: (voter: NodeId) => boolean): boolean {
     const { id, membership } = this.#member.raft
     return quorumValue(membership, (voter) => Number(voter === id || counts(voter))) > 0
   }
-}
-
-/** A process forgets its promise when it restarts. */
-function isDeferred({ deferredAt, link }: Route): boolean {
-  return deferredAt === link.monitor.losses
 }

@@ -8,7 +8,15 @@ import type { NodeId } from '../types.ts'
 import type { Warn } from '../warnings.ts'
 import type { GroupTransport, SharedState } from './group-transport.ts'
 import { checkPaused, type Link, type Route, sendHeartbeat, sendHello } from './links.ts'
-import { decodePackets, encodePacket, type Packet, Kind, NO_STAMP, readTrailer } from './packets.ts'
+import {
+  decodePackets,
+  encodePacket,
+  type Packet,
+  Kind,
+  LOADING,
+  NO_STAMP,
+  readTrailer,
+} from './packets.ts'
 import { formatReplicaId } from './replica-id.ts'
 
 /** A group that a peer has contacted, and that is not running in this process. */
@@ -36,8 +44,8 @@ export type Need = 'now' | 'soon' | 'later'
 /** The application or the group host. */
 export interface Listener {
   onContact(contact: Contact): void
-  /** Called for a replica that is not running. Returns true if it is stored, and will start by itself. */
-  onNeeded?(name: string, generation: number, need: Need): boolean
+  /** Called for a replica that is not running. Returns null unless it is stored, and will start by itself. */
+  onNeeded?(name: string, generation: number, need: Need): 'loading' | 'failing' | null
   /** Returns false to drop an envelope with this stamp. */
   checkStamp?(from: NodeId, stamp: Uint8Array): boolean
   onHostPacket?(from: NodeId, group: string, body: Uint8Array): void
@@ -161,7 +169,7 @@ export class Dispatcher implements TransportHandlers {
     if (!receiver || !handlers || receiver.pausing?.hasLeft)
       return this.#answerForStopped(packet, process, link)
     const route = receiver.routeTo(from)
-    if (route !== undefined) notePresence(route, kind)
+    if (route !== undefined) this.#notePresence(route, packet)
     if (kind === Kind.message) {
       const message = decodeOwned(body, ends)
       if (message === null || message.type === 'install-snapshot') return
@@ -178,12 +186,34 @@ export class Dispatcher implements TransportHandlers {
     } else if (route !== undefined) receiver.pausing?.handlePacket(route, kind, body)
   }
 
+  /** Notes what the kind of a packet shows about its sender. */
+  #notePresence(route: Route, { kind, body }: Packet): void {
+    if (kind === Kind.absent) {
+      route.isAbsent = true
+      // Unless another deferral follows, the replica was deleted.
+      route.deferral &&= { ...route.deferral, isLoading: false }
+    } else if (kind === Kind.deferred) {
+      route.deferral = {
+        atMs: this.#shared.environment.now(),
+        interruptions: route.link.monitor.interruptions,
+        isLoading: body[0] === LOADING[0],
+      }
+      route.pausing?.checkMembers(false)
+    } else if (route.isAbsent || route.deferral !== null) {
+      route.isAbsent = false
+      route.deferral = null
+      route.pausing?.checkMembers(true)
+    }
+  }
+
   #answerForStopped(packet: Packet, process: NodeId, link: Link | undefined): void {
     const { kind, group, body, generations } = packet
     const need = NEEDS.get(kind)
     if (need === undefined) return
     if (need === 'soon') reply(link, packet, Kind.absent)
-    if (this.#listener.onNeeded?.(group, generations.to, need)) reply(link, packet, Kind.deferred)
+    const state = this.#listener.onNeeded?.(group, generations.to, need)
+    const isLoading = state === 'loading' && need !== 'later'
+    if (state) reply(link, packet, Kind.deferred, isLoading ? LOADING : undefined)
     const message = kind === Kind.message && decodeMessage(body, this.#endsOf(packet, process))
     if (message) this.#reportStopped(packet, process, message)
   }
@@ -221,22 +251,14 @@ export class Dispatcher implements TransportHandlers {
   }
 }
 
-function reply(link: Link | undefined, { group, generations }: Packet, kind: Kind): void {
+function reply(
+  link: Link | undefined,
+  { group, generations }: Packet,
+  kind: Kind,
+  body?: Uint8Array,
+): void {
   const reversed = { from: generations.to, to: generations.from }
-  link?.outbox.sendControl(encodePacket(kind, group, undefined, reversed))
-}
-
-/** Records what the kind of a packet shows about its sender. */
-function notePresence(route: Route, kind: number): void {
-  if (kind === Kind.absent) route.isAbsent = true
-  else if (kind === Kind.deferred) {
-    route.deferredAt = route.link.monitor.losses
-    route.pausing?.checkMembers(false)
-  } else if (route.isAbsent || route.deferredAt !== null) {
-    route.isAbsent = false
-    route.deferredAt = null
-    route.pausing?.checkMembers(true)
-  }
+  link?.outbox.sendControl(encodePacket(kind, group, body, reversed))
 }
 
 /**

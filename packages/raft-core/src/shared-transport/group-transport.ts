@@ -260,7 +260,7 @@ export class GroupTransport implements Transport, Closable {
       onLost: () => later(() => handlers.onUnreachable(id)),
       hasSent: false,
       isAbsent: false,
-      deferredAt: null,
+      deferral: null,
       slot: null,
       isSendingSnapshot: false,
       wastedSlices: 0,

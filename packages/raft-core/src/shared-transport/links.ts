@@ -38,10 +38,18 @@ export interface Route extends Backlog, TransferHistory {
   hasSent: boolean
   /** True from the peer's `absent` packet until a packet from its node. */
   isAbsent: boolean
-  /** The link's `losses` at the peer's `deferred` packet, or null after a packet from its node. */
-  deferredAt: number | null
+  /** The peer's latest `deferred` packet, until a packet from its node. */
+  deferral: Deferral | null
   slot: Slot | null
   isSendingSnapshot: boolean
+}
+
+export interface Deferral {
+  readonly atMs: number
+  /** The link's `interruptions` at that time. */
+  readonly interruptions: number
+  /** False if the replica has failed, or waits behind other background work. */
+  readonly isLoading: boolean
 }
 
 /** The connection to another process. */

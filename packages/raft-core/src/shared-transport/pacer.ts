@@ -9,10 +9,15 @@ const MAX_LAG_MS = 25
 const MAX_ACTIVE = 150
 /** A group that has not paused by then is busy by itself, and no longer counts. */
 const MAX_ACTIVE_MS = 5_000
+/** The limit on waiting groups, as a multiple of the active ones. It bounds the cost of a start that hangs. */
+const WAITING_FACTOR = 4
 
 /**
  * Starts and wakes groups at a limited rate, because thousands at once would overload the process, and
  * cost the active groups their leaders. Each group has at most one task, so the queues are bounded.
+ *
+ * A group is *queued* until its task runs, *active* until it pauses, and then *waiting* while another
+ * member is loading. Otherwise, it is *settled*.
  */
 export class Pacer {
   readonly #environment: Environment
@@ -21,12 +26,14 @@ export class Pacer {
   readonly #background = new Map<string, () => void>()
   /** When the task of each active group ran, oldest first. */
   readonly #active = new Map<string, number>()
+  /** When each waiting group began to wait. */
+  readonly #waiting = new Map<string, number>()
   #tasksLeft = TASKS_PER_STEP
   #backgroundLeft = TASKS_PER_STEP
   #stopTimer: (() => void) | null = null
 
   constructor(environment: Environment, maxActive: number = MAX_ACTIVE) {
-    this.#maxActive = maxActive
+    this.#maxActive = Math.min(maxActive, MAX_ACTIVE)
     this.#environment = environment
   }
 
@@ -43,8 +50,15 @@ export class Pacer {
     this.#environment.schedule(() => this.#runTasks())
   }
 
-  has(group: string): boolean {
-    return this.#urgent.has(group) || this.#background.has(group)
+  isSettled(group: string): boolean {
+    if (this.#urgent.has(group) || this.#background.has(group)) return false
+    return !this.#waiting.has(group) && !this.#isRecent(this.#active.get(group))
+  }
+
+  /** Lists the groups that are active or waiting. */
+  admitted(): readonly string[] {
+    this.#expire()
+    return [...new Set([...this.#active.keys(), ...this.#waiting.keys()])]
   }
 
   cancel(group: string): void {
@@ -52,8 +66,22 @@ export class Pacer {
     this.#background.delete(group)
   }
 
-  /** Records that a group has paused or stopped. */
+  /** Returns false if too many groups are waiting. */
+  noteWaiting(group: string): boolean {
+    this.#active.delete(group)
+    if (!this.#waiting.has(group) && this.#waiting.size < WAITING_FACTOR * this.#maxActive)
+      this.#waiting.set(group, this.#environment.now())
+    return this.#waiting.has(group)
+  }
+
+  noteAwake(group: string): void {
+    this.cancel(group)
+    this.#waiting.delete(group)
+  }
+
+  /** Notes that a group has settled or stopped. */
   release(group: string): void {
+    this.#waiting.delete(group)
     this.#active.delete(group)
   }
 
@@ -77,14 +105,13 @@ export class Pacer {
 
   #runTasks(): void {
     const nowMs = this.#environment.now()
-    for (const [group, sinceMs] of this.#active) {
-      if (nowMs - sinceMs < MAX_ACTIVE_MS) break
-      this.#active.delete(group)
-    }
+    this.#expire()
+    // Waiting groups hold back only new work, because they may be waiting for an urgent task.
+    const waiting = [...this.#waiting.values()].filter((sinceMs) => this.#isRecent(sinceMs)).length
     for (const queue of [this.#urgent, this.#background])
       for (const [group, task] of queue) {
         if (this.#tasksLeft === 0 || this.#active.size >= 2 * this.#maxActive) return
-        if (queue === this.#background && !this.#takeBackgroundTurn()) return
+        if (queue === this.#background && !this.#takeBackgroundTurn(waiting)) return
         this.#tasksLeft -= 1
         queue.delete(group)
         this.#active.delete(group)
@@ -93,7 +120,18 @@ export class Pacer {
       }
   }
 
-  #takeBackgroundTurn(): boolean {
-    return this.#active.size < this.#maxActive && this.#backgroundLeft-- > 0
+  #expire(): void {
+    for (const [group, sinceMs] of this.#active) {
+      if (this.#isRecent(sinceMs)) return
+      this.#active.delete(group)
+    }
+  }
+
+  #isRecent(sinceMs = -Infinity): boolean {
+    return this.#environment.now() - sinceMs < MAX_ACTIVE_MS
+  }
+
+  #takeBackgroundTurn(waiting: number): boolean {
+    return this.#active.size + waiting < this.#maxActive && this.#backgroundLeft-- > 0
   }
 }

@@ -26,14 +26,21 @@ export const Kind = {
   wake: 9,
   /** The body is a request or a reply between two group hosts. */
   host: 10,
-  /** The sender's replica is waiting to start or wake, and will then contact the group by itself. */
+  /**
+   * The sender's replica is waiting to start or wake, and will then contact the group by itself. The body
+   * is `LOADING` if that is expected soon, and otherwise empty.
+   */
   deferred: 11,
   /** The sender is a paused leader, and need not wake if the reply is `deferred`. */
   inquire: 12,
   /** The sender has a request, so the receiver must start or wake immediately. */
   wanted: 13,
+  /** A paused follower tells its leader that it is being unloaded. */
+  unloaded: 14,
 } as const
 export type Kind = (typeof Kind)[keyof typeof Kind]
+
+export const LOADING: Uint8Array = Uint8Array.of(1)
 
 export interface Packet {
   readonly kind: number

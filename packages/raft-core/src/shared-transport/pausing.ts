@@ -10,6 +10,8 @@
  *    or has sent a `wake` that did not arrive. A leader wakes when a missing follower returns.
  * 4. In a group host, a node without a leader pauses by itself if it cannot elect one. It wakes when a
  *    member returns. If it misses that event, the host's polls wake it.
+ * 5. A paused node is settled only once no member is loading. Otherwise, it could be unloaded before that
+ *    member starts, and the two would load each other indefinitely.
  *
  * A node wakes immediately for a request, and for another member that is awake. Every other cause waits
  * for the pacer.
@@ -29,6 +31,8 @@ import { Kind } from './packets.ts'
 const CAMPAIGN_TIMEOUTS = 3
 /** The term and the index at the start of `pause` and `paused`. */
 const POSITION_BYTES = 16
+/** How often a paused node asks whether a member is still loading. */
+const RENEWAL_MS = 2_000
 
 interface Offer {
   readonly route: Route
@@ -71,19 +75,30 @@ export class Pausing implements ActivityListener {
   #offer: Offer | null = null
   #mayLeave = false
   #hasCampaigned = false
+  #hasUnloadedFollower = false
   #stopTimer: (() => void) | null = null
+  /** Set while the node waits for a member to load. */
+  #stopWaiting: (() => void) | null = null
 
   constructor(parts: Dependencies) {
     this.#parts = parts
-    this.#agreements = new Agreements(parts.member, parts.routes)
+    this.#agreements = new Agreements(parts.member, parts.routes, parts.environment)
   }
 
   /**
-   * Lets a paused node stop without waking its group. Call it if the process is exiting (rule 3), or if
-   * the host starts the node again at the next message.
+   * Lets a paused node stop without waking its group. Call it if the process is exiting (rule 3).
    */
   allowLeaving(): void {
     this.#mayLeave = true
+  }
+
+  /** Called before the host unloads the node. */
+  noteUnload(): void {
+    const { member, routes, send } = this.#parts
+    const { id, leader } = member.raft
+    const route = leader === null || leader === id ? undefined : routes.get(leader)
+    if (route !== undefined) send(route, Kind.unloaded)
+    this.allowLeaving()
   }
 
   // The node reports the following events.
@@ -164,7 +179,10 @@ export class Pausing implements ActivityListener {
     else if (kind === Kind.pause)
       this.#answerLeader({ route, body: body.slice(), losses: route.link.monitor.losses })
     else if (kind === Kind.paused) this.#countFollower(route, body)
-    else if (kind === Kind.inquire && this.isPaused) {
+    else if (kind === Kind.unloaded && this.isPaused) {
+      this.#hasUnloadedFollower = true
+      this.#startTimer()
+    } else if (kind === Kind.inquire && this.isPaused) {
       this.wakeSoon()
       this.#parts.send(route, Kind.deferred)
     }
@@ -179,12 +197,6 @@ export class Pausing implements ActivityListener {
       this.#parts.send(route, Kind.inquire)
   }
 
-  /** Called for an unloaded member, whose start this node may have missed during a partition. */
-  forgetDeferral(member: NodeId): void {
-    const route = this.#parts.routes.get(member)
-    if (route !== undefined) route.deferredAt = null
-  }
-
   /** Applies rules 3 and 4. `isUrgent` is true if another member is awake, and waits for this one. */
   checkMembers(isUrgent: boolean): void {
     if (!this.isPaused) return
@@ -194,7 +206,9 @@ export class Pausing implements ActivityListener {
     this.#startTimer()
     const mustWake =
       leader === null ? this.#agreements.canElect() : !this.#agreements.areSufficient()
-    if (mustWake && leader !== id) this.wakeSoon(isUrgent)
+    // The member that this node has waited for must not have to wait in turn.
+    if (mustWake && isUrgent && this.#stopWaiting !== null) this.#resume()
+    else if (mustWake && leader !== id) this.wakeSoon(isUrgent)
     else if (mustWake) pacer.add(name, () => this.#resume(), isUrgent)
     else if (!this.#isDue) pacer.cancel(name)
   }
@@ -223,9 +237,11 @@ export class Pausing implements ActivityListener {
     if (this.#quietTicks === 0) return
     this.#quietTicks = 0
     if (this.isPaused) {
-      this.#isDue = false
-      this.#parts.pacer.cancel(this.#parts.name)
+      this.#isDue = this.#hasUnloadedFollower = false
+      this.#parts.pacer.noteAwake(this.#parts.name)
       this.#stopTimer?.()
+      this.#stopWaiting?.()
+      this.#stopWaiting = null
       this.#parts.member.startTimers()
     }
     this.isPaused = false
@@ -241,7 +257,7 @@ export class Pausing implements ActivityListener {
   #urgeMissingMembers(): void {
     const { member, routes, send } = this.#parts
     for (const route of routes.values()) {
-      const isMissing = member.raft.leader === null || route.deferredAt !== null
+      const isMissing = member.raft.leader === null || route.deferral !== null
       if (!isMissing || this.#urged.has(route) || route.id === member.raft.id) continue
       this.#urged.add(route)
       if (!this.#agreements.isLost(route)) send(route, Kind.wanted)
@@ -331,14 +347,25 @@ export class Pausing implements ActivityListener {
     if (this.isPaused) return
     // `#wake` relies on this.
     assert(this.#quietTicks > 0, 'only a quiet node pauses')
-    const { name, pacer, member } = this.#parts
     this.isPaused = true
     this.#isRequested = this.#expectsRequests = false
     this.#urged.clear()
-    member.stopTimers()
-    pacer.release(name)
+    this.#parts.member.stopTimers()
+    this.#settle()
     this.#reportFollowers()
     this.#startTimer()
+  }
+
+  /** Applies rule 5. */
+  #settle(): void {
+    const { name, pacer, environment, send } = this.#parts
+    this.#stopWaiting = null
+    if (this.#agreements.loading().length === 0 || !pacer.noteWaiting(name))
+      return pacer.release(name)
+    this.#stopWaiting = runAfter(environment, RENEWAL_MS, () => {
+      for (const route of this.#agreements.loading()) send(route, Kind.hello)
+      this.#settle()
+    })
   }
 
   /** A paused leader receives no replies, so the agreements show which followers are responsive. */
@@ -350,7 +377,8 @@ export class Pausing implements ActivityListener {
     const { member, environment } = this.#parts
     const delayMs = Math.max(0, member.ticksUntilWork()) * member.options.tickMs
     this.#stopTimer?.()
-    this.#stopTimer =
-      delayMs === Infinity ? null : runAfter(environment, delayMs, () => this.wakeSoon())
+    // A leadership transfer is not worth a load, after which the follower would be unloaded again.
+    const isNeeded = delayMs === 0 || (delayMs < Infinity && !this.#hasUnloadedFollower)
+    this.#stopTimer = isNeeded ? runAfter(environment, delayMs, () => this.wakeSoon()) : null
   }
 }

@@ -34,6 +34,11 @@ export class PeerMonitor {
     this.session = session
   }
 
+  /** Increases whenever the peer may have forgotten a deferral, or its end may have been missed. */
+  get interruptions(): number {
+    return this.losses + this.returns
+  }
+
   /** Whether the peer has exited, or has not replied for `timeoutMs`. */
   isLost(timeoutMs: number = MIN_SILENT_MS): boolean {
     return this.isSilent(timeoutMs) || this.isDown

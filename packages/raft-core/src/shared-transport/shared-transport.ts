@@ -140,6 +140,7 @@ export function share(
   transport: Transport,
   options: Omit<SharedTransportOptions, 'onStoppedGroup' | 'onWarning'> & {
     readonly maxPacedGroups?: number | undefined
+    readonly maxLoadedGroups?: number | undefined
   },
   listener: Listener & { stampFor?(peer: NodeId): Uint8Array },
   warn: Warn,
@@ -150,7 +151,7 @@ export function share(
   const stampFor = (peer: NodeId): Uint8Array => listener.stampFor?.(peer) ?? NO_STAMP
   const links = new Links({ ...limits, transport, environment, ownId: id, stampFor })
   const sharedEnvironment = shareEnvironment(environment)
-  const pacer = new Pacer(sharedEnvironment, options.maxPacedGroups)
+  const pacer = new Pacer(sharedEnvironment, options.maxPacedGroups ?? options.maxLoadedGroups)
   const running = new Map<string, GroupTransport>()
   let listed: readonly Peer[] = []
   let starting: Promise<void> | null = null

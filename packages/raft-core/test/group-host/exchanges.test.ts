@@ -860,7 +860,10 @@ describe('an old copy', () => {
     b.report = running(own, { leader: 'b', removed: ['a'], peers: peersOf('bc') })
     await pass(500)
     expect([a.list(), a.status().rollback?.groups]).toEqual([[], ['room']])
-    b.onMove = () => ({ code: 'MEMBERSHIP_CHANGE_REFUSED', message: '' })
+    b.onMove = () => ({
+      code: 'MEMBERSHIP_CHANGE_REFUSED',
+      message: 'the move was cancelled by a later one',
+    })
     await until(() => a.status().rollback?.groups.length === 0)
     expect(hosts.warnings).toHaveLength(1)
   })
@@ -868,7 +871,8 @@ describe('an old copy', () => {
   test('warns if the members of its recovered group cannot be restored', async () => {
     const { hosts, a, b } = await startMember('abc', ROLLBACK)
     b.report = stopped(view('b', { cluster: 2 }))
-    await until(() => a.status().rollback?.groups.length === 0)
+    await pass(10_000)
+    expect(a.status()).toMatchObject({ degradedGroups: ['room'], rollback: { groups: ['room'] } })
     expect(hosts.warnings.at(-1)).toContain('its members were not restored after the rollback')
   })
 
@@ -884,10 +888,7 @@ describe('an old copy', () => {
   })
 })
 
-test.each([
-  ['campaigns again', 'has been unloaded', 1],
-  ['stays paused', 'has not started yet', undefined],
-])('a replica %s if a member that deferred its start %s', async (outcome, _, unloadedIn) => {
+test('a replica campaigns again once the deferrals of its members have expired', async () => {
   const { a, b, c, own } = await startMember()
   for (const peer of [b, c]) {
     peer.report = stopped(own)
@@ -895,11 +896,10 @@ test.each([
     await peer.send(Kind.deferred)
   }
   await until(() => a.status().paused === 1)
-  b.report = stopped(own, { unloadedIn })
-  const polls = b.received.length
-  await until(() => b.received.length > polls)
-  await pass(200)
-  expect(a.status().paused).toBe(outcome === 'stays paused' ? 1 : 0)
+  await pass(30_000)
+  expect(a.status().paused).toBe(1)
+  await pass(20_000)
+  await until(() => a.status().paused === 0)
 })
 
 test('a process warns that it cannot join only after its own create call has completed', async () => {

@@ -160,7 +160,7 @@ describe('a report', () => {
     ['another membership', NONE, running(without), -1],
     ['a founder that has not started', NONE, stopped(unwritten(), { founders: peersOf('ab') }), 0],
     ['a stopped replica', NONE, stopped(G), -1],
-    ['an old copy', NONE, { ...COPY, founders: peersOf('ab') }, -1],
+    ['an old copy', NONE, { ...COPY, founders: peersOf('ab') } as Report, -1],
     ['a deleted group', deleted(G), running(view('a~1')), -1],
     ['a group that was recovered', gone({ left: RECOVERED }), running(view('a~1')), -1],
     ['a membership from before the removal', gone({ left: G }), running(G), -1],

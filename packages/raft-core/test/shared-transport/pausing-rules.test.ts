@@ -53,7 +53,7 @@ async function start(
   }
   const member = {
     raft: raft as unknown as GroupMember['raft'],
-    options: { electionTicks, tickMs: 100 },
+    options: { electionTicks, tickMs: 100, reads: 'quorum' },
     isQuiet: () => node.isQuiet,
     isBlocked: () => node.isBlocked,
     mayPause: (id) => !node.behind.includes(id),

@@ -191,7 +191,7 @@ describe('stopped groups', () => {
     async (kind, expected, replies) => {
       const needs: string[] = []
       const { receive, takeSent } = await start({
-        listener: { onNeeded: (_name, _generation, need) => needs.push(need) > 0 },
+        listener: { onNeeded: (_name, _generation, need) => (needs.push(need), 'loading') },
       })
       const body = kind === 'message' ? append(FROM_B) : undefined
       receive('b', Kind[kind], body, { group: 'other' })

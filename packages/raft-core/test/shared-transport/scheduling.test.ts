@@ -246,9 +246,9 @@ describe('the pacer', () => {
   test.each([true, false])('does not run a cancelled task (urgent: %s)', (isUrgent) => {
     const { clock, pacer, ran, add } = createPacer()
     add('room', isUrgent)
-    expect(pacer.has('room')).toBe(true)
+    expect(pacer.isSettled('room')).toBe(false)
     pacer.cancel('room')
-    expect(pacer.has('room')).toBe(false)
+    expect(pacer.isSettled('room')).toBe(true)
     add('other', isUrgent)
     pacer.close()
     clock.advance(0)

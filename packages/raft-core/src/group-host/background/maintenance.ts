@@ -2,15 +2,15 @@
  * The background work of a host. A replica without a leader polls all processes, because its group may have
  * been deleted, or its former members may all have left. A pending deletion is announced in the same way.
  */
-import type { HostContext } from '../context.ts'
-import type { HostedGroup } from '../contract.ts'
 import { repairCreation } from '../calls/create.ts'
 import type { Moves } from '../calls/moves.ts'
 import type { Operation } from '../calls/operation.ts'
-import { finishRebuild, planRebuild } from './rebuild.ts'
-import { hasPendingWork } from '../rules/records.ts'
+import type { HostContext } from '../context.ts'
+import type { HostedGroup } from '../contract.ts'
 import type { Replica } from '../replicas/replica.ts'
 import type { Replicas } from '../replicas/replicas.ts'
+import { hasPendingWork, needsRebuild } from '../rules/records.ts'
+import { finishRebuild, planRebuild } from './rebuild.ts'
 
 /** A replica polls after this many checks without a leader, and then at doubling intervals. */
 const FIRST_POLL = 3
@@ -38,8 +38,8 @@ export class Maintenance<Group extends HostedGroup> {
 
   /** Called at regular intervals. */
   check(): void {
-    const { spawn, shared } = this.#context
-    const lost = this.#context.peers().filter(({ id }) => shared.links.get(id)?.monitor.isLost())
+    const { spawn, isLost } = this.#context
+    const lost = this.#context.peers().filter(({ id }) => isLost(id))
     const hasPeerReturned = lost.length < this.#lostPeers
     this.#lostPeers = lost.length
     // Otherwise, the first replicas would be due again before the last ones have polled.
@@ -58,7 +58,7 @@ export class Maintenance<Group extends HostedGroup> {
         this.#replicas.forgetIfUnused(replica)
         continue
       }
-      const first = record.isRolledBack || record.rebuild ? 1 : FIRST_POLL
+      const first = needsRebuild(record) ? 1 : FIRST_POLL
       const schedule = this.#schedules.get(replica) ?? { checks: 0, due: first, isRunning: false }
       this.#schedules.set(replica, schedule)
       if (replica.needsPoll || (record.isRolledBack && hasPeerReturned))
@@ -79,8 +79,7 @@ export class Maintenance<Group extends HostedGroup> {
     const [context, replicas, { name }] = [this.#context, this.#replicas, replica]
     const operation: Operation<Group> = { context, replicas, name, signal: context.signal }
     // Members without a quorum would otherwise keep loading each other.
-    const isPassive = replica.record.isRolledBack !== true
-    const poll = await replicas.announce(name, { isBrief: true, isPassive })
+    const poll = await replicas.announce(name, { isBrief: true, isPassive: true })
     await repairCreation(operation, poll)
     await planRebuild(operation, poll)
     await finishRebuild(operation, replica, this.#moves)

@@ -11,7 +11,7 @@ import type { HostedGroup } from '../contract.ts'
 import { positionsFromReports } from '../older-releases/fallbacks.ts'
 import type { Requests } from '../peers/requests.ts'
 import type { Replicas } from '../replicas/replicas.ts'
-import type { UnloadedRecord } from '../replicas/unloaded-records.ts'
+import type { Summary } from '../replicas/unloaded-records.ts'
 import type { ReplicaPosition } from '../rules/position.ts'
 
 /** The regular check covers an outage that was too short to be noticed. */
@@ -27,12 +27,14 @@ const HEADER_BYTES = 400
 /** The calls concern many groups, but their record needs a name. */
 const ANY_GROUP = '*'
 
-type Batch = readonly (readonly [name: string, record: UnloadedRecord])[]
+type Batch = readonly (readonly [name: string, record: Summary])[]
 
 /** Resolves with null if the process does not respond. */
 type Query = (names: readonly string[]) => Promise<readonly ReplicaPosition[] | null>
 
 export class PositionCheck<Group extends HostedGroup> {
+  /** When the check after a start or a return last completed. It omits the replicas that were loaded. */
+  comparedAtMs: number = -Infinity
   readonly #context: HostContext<Group>
   readonly #replicas: Replicas<Group>
   readonly #requests: Requests
@@ -57,8 +59,6 @@ export class PositionCheck<Group extends HostedGroup> {
   /** Called at regular intervals. */
   check(): void {
     const { shared, spawn } = this.#context
-    const { outdated } = this.#replicas
-    for (const name of outdated) if (!shared.pacer.has(name)) outdated.delete(name)
     const nowMs = shared.environment.now()
     if (nowMs - this.#calledAtMs > STALL_MS) this.#stalledAtMs = nowMs
     this.#calledAtMs = nowMs
@@ -77,6 +77,8 @@ export class PositionCheck<Group extends HostedGroup> {
     this.#isRunning = true
     const compare = async (): Promise<void> => {
       const completed = await this.#compareAll([...due.keys()])
+      if (completed.some((id) => this.#checked.get(id)?.returns !== due.get(id)))
+        this.comparedAtMs = shared.environment.now()
       for (const [id, returns] of due)
         if (completed.includes(id)) this.#checked.set(id, { atMs: nowMs, returns })
     }
@@ -104,19 +106,22 @@ export class PositionCheck<Group extends HostedGroup> {
 
   /** Returns false if the process does not respond. */
   async #compare(process: NodeId, batch: Batch, query: Query): Promise<boolean> {
-    if (this.#isLost(process)) return false
-    const own = batch.filter(([, { members }]) => {
-      if (members.processes.includes(process)) return true
+    if (this.#context.isLost(process)) return false
+    const own = batch.filter(([, { placement }]) => {
+      if (placement.processes.includes(process)) return true
       // If all other members are lost, the group may have moved to any process.
-      const others = members.processes.filter((other) => other !== this.#context.id)
-      return others.length > 0 && others.every((other) => this.#isLost(other))
+      const others = placement.processes.filter((other) => other !== this.#context.id)
+      return others.length > 0 && others.every((other) => this.#context.isLost(other))
     })
     const theirs = own.length === 0 ? [] : await query(own.map(([name]) => name))
     if (theirs === null) return false
-    for (const [at, [name, { members, position, needsLeader }]] of own.entries()) {
-      const isUninvolved = theirs[at] === null && !members.processes.includes(process)
+    const { outdated } = this.#replicas
+    for (const [at, [name, { placement, position }]] of own.entries()) {
+      const isUninvolved = theirs[at] === null && !placement.processes.includes(process)
       if (theirs[at] === true || isUninvolved) continue
-      if (theirs[at] !== position || needsLeader) this.#replicas.updateSoon(name)
+      if (theirs[at] !== position || placement.example.needsLeader)
+        this.#replicas.updateSoon(name, process)
+      else if (outdated.get(name) === process) outdated.delete(name)
     }
     return true
   }
@@ -147,9 +152,5 @@ export class PositionCheck<Group extends HostedGroup> {
       bytes += size
     }
     yield batch
-  }
-
-  #isLost(process: NodeId): boolean {
-    return this.#context.shared.links.get(process)?.monitor.isLost() ?? true
   }
 }

@@ -3,24 +3,24 @@
  * acknowledged entries, so it never runs as a member again. The group is recovered from its most recent
  * copy, unless other replicas still form a majority, and the remaining copies are replaced.
  */
+import type { Storage } from '../../contracts/storage.ts'
 import { RaftError } from '../../errors.ts'
-import { processOf } from '../../shared-transport/replica-id.ts'
 import { recoverCluster } from '../../node/recover-cluster.ts'
 import { drawClusterId } from '../../protocol/cluster-id.ts'
-import type { Storage } from '../../contracts/storage.ts'
-import { bootstrapMembership, type Peer } from '../../types.ts'
+import { processOf } from '../../shared-transport/replica-id.ts'
+import { bootstrapMembership, type NodeId, type Peer } from '../../types.ts'
 import { inGroup } from '../../warnings.ts'
 import { wrapStorage } from '../../wrap.ts'
-import type { HostedGroup } from '../contract.ts'
-import { identityOf, isSuperseded } from '../rules/identity.ts'
-import type { Moves } from '../calls/moves.ts'
+import { isObsolete, type Moves } from '../calls/moves.ts'
 import type { Operation } from '../calls/operation.ts'
-import { findLeader, type Poll, silentIn } from '../rules/poll.ts'
-import { asRemoved } from '../rules/records.ts'
 import { findObstacle, type Survivor, survivorsOf } from '../calls/recover.ts'
+import type { HostedGroup, Move } from '../contract.ts'
 import type { Replica } from '../replicas/replica.ts'
-import { liveView } from '../rules/reports.ts'
-import { isAhead, type View } from '../rules/view.ts'
+import { hasIdentity, identityOf, isSuperseded } from '../rules/identity.ts'
+import { findLeader, latestView, type Poll, silentIn } from '../rules/poll.ts'
+import { asRemoved } from '../rules/records.ts'
+import { isElecting, liveView } from '../rules/reports.ts'
+import { isAhead, isQuorum, type View } from '../rules/view.ts'
 
 /** Takes the next step that `poll` allows. */
 export async function planRebuild<Group extends HostedGroup>(
@@ -32,14 +32,47 @@ export async function planRebuild<Group extends HostedGroup>(
   const view = replica?.isLive ? replica.view : undefined
   if (replica === undefined || view === undefined) return
   if (findLeader(view, poll) === null) {
-    if (isChosen(operation, view, poll)) await recoverCopy(operation)
+    if (isChosen(operation, view, poll)) return await recoverCopy(operation)
+    if (!replica.record.isRolledBack || !awaitsIntactReplicas(view, poll)) return
+    // This poll loads them, and the next one finds their leader, or that they cannot elect one.
+    await replicas.poll(name, { isBrief: true })
+    replica.needsPoll = true
     return
   }
+  // A second move would make the recovered replica give up on the other members.
+  const isRecovering = latestView(view, poll).voters.length === 1
+  if (isRecovering && pendingMoves(view, poll).some(({ members }) => members?.includes(context.id)))
+    return
   await replicas.change(name, async ({ record }) => {
     const rebuild = { identity: identityOf(view), move: { to: context.id } }
-    if (record.isRolledBack === true && record.rebuild?.identity !== rebuild.identity)
+    if (record.isRolledBack === true && JSON.stringify(record.rebuild) !== JSON.stringify(rebuild))
       await replica.save({ ...record, rebuild })
   })
+}
+
+/** Whether a replica that is not rolled back must start or campaign before the rebuild can continue. */
+function awaitsIntactReplicas(view: View, poll: Poll): boolean {
+  const intact = survivorsOf(view, poll).filter(({ report }) => isElecting(report))
+  const canElect = isQuorum(latestView(view, poll), (id) => intact.some((each) => each.id === id))
+  return canElect || (intact.length > 0 && silentIn(poll).length === 0)
+}
+
+/** Returns the moves that the processes have yet to make for the rebuild of a group. */
+function pendingMoves(view: View, poll: Poll): readonly Move[] {
+  const rebuilds = [...poll.values()].flatMap((report) => report?.rebuild ?? [])
+  return rebuilds.flatMap(({ identity, move }) => (hasIdentity(view, identity) ? move : []))
+}
+
+/** An interrupted rebuild may have removed members that it has not added again. */
+function membersToRestore(view: View, poll: Poll): readonly NodeId[] {
+  const moves = pendingMoves(view, poll)
+  const earlier = view.voters.length === 1 && moves.find(({ members }) => members)?.members
+  return [
+    ...new Set([
+      ...(earlier || view.voters.map(processOf)),
+      ...moves.flatMap(({ to }) => to ?? []),
+    ]),
+  ]
 }
 
 /** Whether the group has a rolled-back replica, and must be recovered on this process. */
@@ -77,8 +110,7 @@ async function recoverCopy<Group extends HostedGroup>(operation: Operation<Group
     if (view === undefined || !replica.isLive || !isChosen(operation, view, poll)) return
     // No copy has any entry, so nothing is left of the group.
     if (view.index === 0) return await replica.discard(asRemoved(record))
-    const isRebuilding = record.rebuild?.identity === identityOf(view) && view.voters.length === 1
-    const members = (isRebuilding && record.rebuild?.move.members) || view.voters.map(processOf)
+    const members = membersToRestore(view, poll)
     const self = { ...context.self(), id }
     await replica.recover(
       (storage) =>
@@ -135,10 +167,12 @@ export async function finishRebuild<Group extends HostedGroup>(
     if (!(error instanceof RaftError)) throw error
     // `status().rollback` shows a move that is being retried.
     if (error.code !== 'MEMBERSHIP_CHANGE_REFUSED') return
-    // A move for a group that was recovered again is obsolete.
-    if (members !== undefined)
-      context.warn(
-        inGroup(name, `its members were not restored after the rollback: ${error.message}`),
+    if (!isObsolete(error))
+      return context.warn(
+        inGroup(
+          name,
+          `its members were not restored after the rollback, and the host retries: ${error.message}`,
+        ),
       )
   }
   await replicas.change(name, async (current) => {

@@ -52,9 +52,13 @@ export function checkHostOptions<Group extends HostedGroup>(
   checkOptional(options, {
     deleteState: 'function',
     onWarning: 'function',
-    allowRollback: 'boolean',
   })
-  const { unloadAfterMs, maxLoadedGroups } = options
+  const { allowRollback = false, unloadAfterMs, maxLoadedGroups } = options
+  // An environment variable that is meant to disable the option must not start a restore.
+  const isLabel =
+    typeof allowRollback === 'string' && !/^(false|no|off|0)?$/i.test(allowRollback.trim())
+  if (!isLabel && typeof allowRollback !== 'boolean')
+    throw wrongType('allowRollback', 'a boolean, or a label such as a date', allowRollback)
   if (unloadAfterMs !== undefined) checkInteger('unloadAfterMs', unloadAfterMs, MIN_UNLOAD_MS)
   if (maxLoadedGroups !== undefined) checkInteger('maxLoadedGroups', maxLoadedGroups, 1)
   const warn = guardCallback(options.onWarning ?? emitWarning, warnOfFailure('onWarning'))

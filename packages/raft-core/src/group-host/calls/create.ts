@@ -14,7 +14,7 @@ import {
   usesName,
 } from '../rules/name-reuse.ts'
 import { checkClaims, type Poll, silenceError, silentIn } from '../rules/poll.ts'
-import { asRemoved, type LiveRecord, type NewRecord } from '../rules/records.ts'
+import { asRemoved, type LoadedRecord, type NewRecord } from '../rules/records.ts'
 import { hasMembers, liveView, type ReplicaState } from '../rules/reports.ts'
 import { membersOf, viewOf } from '../rules/view.ts'
 import { type Operation, runningGroup } from './operation.ts'
@@ -88,7 +88,7 @@ function initialRecord(
   process: string,
   members: readonly Peer[],
   generation: number,
-): NewRecord<LiveRecord> {
+): NewRecord<LoadedRecord> {
   const rename = (id: string): string => formatReplicaId(processOf(id), generation)
   const membership = bootstrapMembership(members.map((peer) => ({ ...peer, id: rename(peer.id) })))
   const group = { id: initialIdentity(membership.voters), cluster: null }

@@ -1,9 +1,9 @@
 import { type Metric, metricsFrom } from '../../node/metrics/metric.ts'
-import type { HostedGroup, StartedGroupHost } from '../contract.ts'
+import type { HostedGroup, RunningGroupHost } from '../contract.ts'
 
 /** Returns the gauges for a host's status. None has a label per group. */
 export function hostMetrics(
-  status: ReturnType<StartedGroupHost<HostedGroup>['status']>,
+  status: ReturnType<RunningGroupHost<HostedGroup>['status']>,
 ): readonly Metric[] {
   const peers = status.peers.map(({ id, state }) => ({
     labels: { peer: id },
@@ -20,7 +20,11 @@ export function hostMetrics(
     ['groups_paused', 'Groups whose timers are stopped.', status.paused],
     ['groups_unloaded', 'Groups that are only on disk.', status.unloaded],
     ['groups_degraded', 'Groups that lack a member.', status.degraded],
-    ['groups_leaderless', 'Running groups that know no leader.', status.leaderless.length],
+    [
+      'groups_leaderless',
+      'Groups that know no leader, or cannot elect one.',
+      status.leaderless.length,
+    ],
     ['groups_failed', 'Groups that have failed.', status.failed.length],
     ['waiting_calls', 'Calls that wait because of maxLoadedGroups.', status.waitingCalls],
     ['peer_up', '1 if the other process is up.', peers],

@@ -25,6 +25,10 @@ const TIMEOUT_MS = 15_000
 const RETRY_MS = 200
 const MAX_MOVES = 1_000
 
+const NO_GROUP = 'no process has this group'
+/** Leaders of all releases send this text. */
+const SUPERSEDED = 'the move was cancelled by a later one'
+
 interface Wanted {
   readonly members: string | undefined
   /** Aborted when a later move requests other members. */
@@ -60,9 +64,7 @@ export class Moves<Group extends HostedGroup> {
         throw error
       })
       if (found === undefined)
-        refuse(
-          `no process has this group${given === undefined ? '' : ` with the identity ${given}`}`,
-        )
+        refuse(`${NO_GROUP}${given === undefined ? '' : ` with the identity ${given}`}`)
       let reply: Exclude<MoveReply, 'pending'>
       if (found instanceof RaftError)
         reply = { code: found.code, message: 'only an unresponsive process may have it' }
@@ -201,9 +203,7 @@ export class Moves<Group extends HostedGroup> {
     const key = members && JSON.stringify(members.toSorted())
     const earlier = this.#wanted.get(node)
     if (earlier && (key === undefined || key === earlier.members)) return earlier.cancel.signal
-    earlier?.cancel.abort(
-      new RaftError('MEMBERSHIP_CHANGE_REFUSED', 'the move was cancelled by a later one'),
-    )
+    earlier?.cancel.abort(new RaftError('MEMBERSHIP_CHANGE_REFUSED', SUPERSEDED))
     const cancel = new AbortController()
     this.#wanted.set(node, { members: key, cancel })
     return cancel.signal
@@ -250,6 +250,11 @@ export class Moves<Group extends HostedGroup> {
     checkGenerations(this.#context.shared, [...peers.map((peer) => peer.id), id])
     return { id, address }
   }
+}
+
+/** Whether a move was rejected because its group has ended, or the application has chosen other members. */
+export function isObsolete({ message }: RaftError): boolean {
+  return message.startsWith(NO_GROUP) || message === SUPERSEDED
 }
 
 function refuse(why: string): never {

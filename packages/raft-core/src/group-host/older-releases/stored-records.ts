@@ -2,23 +2,37 @@
 import type { CatalogEntry, GroupDisk } from '../../contracts/group-catalog.ts'
 import { processOf } from '../../shared-transport/replica-id.ts'
 import type { NodeId } from '../../types.ts'
-import { type GroupRecord, withTombstone } from '../rules/records.ts'
+import {
+  asLoaded,
+  asRemoved,
+  type GroupRecord,
+  isUnloaded,
+  withTombstone,
+} from '../rules/records.ts'
 
-/** A group that was created or deleted without a host has no record, and generation 0. */
-export function recordOf({ record, hasStorage }: CatalogEntry): GroupRecord {
-  const parsed = JSON.parse(record ?? '{}') as Partial<GroupRecord> & {
-    readonly isDeleting?: boolean
-  }
-  // The record of an unloaded replica is complete, and a host may have 100,000 of them.
-  if (parsed.unloadedIn !== undefined && hasStorage && !parsed.isDeleting)
-    return parsed as GroupRecord
-  // Release 0.8 notes a pending deletion in the record, and not in its tombstone.
-  const { isDeleting, ...stored } = parsed
-  const defaults = { generation: 0, state: 'live', deleted: [] } as const
-  const known = { ...defaults, predatesHost: record === null, ...stored } as GroupRecord
-  const latest = isDeleting === true ? known.deleted.at(-1) : undefined
-  const current = latest ? withTombstone(known, { ...latest, isPending: true }) : known
-  return hasStorage ? current : ({ ...current, state: 'gone' } as GroupRecord)
+/** A group that was created or deleted without a host has no record. */
+const WITHOUT_HOST: GroupRecord = { generation: 0, state: 'live', deleted: [], predatesHost: true }
+
+/** A replica counts as unloaded only if it was unloaded in `epoch`. */
+export function recordOf(
+  { record, hasStorage }: CatalogEntry,
+  epoch: number | undefined,
+): GroupRecord {
+  const stored = record === null ? WITHOUT_HOST : parseRecord(record)
+  if (!hasStorage || stored.state === 'gone') return asRemoved(stored)
+  if (stored.state === 'importing') return stored
+  // Release 0.9 could begin to recover a replica without loading it.
+  const isChanged = stored.recovery !== undefined || stored.isRolledBack === true
+  return isUnloaded(stored) && stored.unloadedIn === epoch && !isChanged ? stored : asLoaded(stored)
+}
+
+/** Release 0.8 notes a pending deletion in the record, and not in its tombstone. */
+function parseRecord(json: string): GroupRecord {
+  const parsed = JSON.parse(json) as GroupRecord & { readonly isDeleting?: boolean }
+  if (parsed.isDeleting === undefined) return parsed
+  const { isDeleting, ...record } = parsed
+  const latest = isDeleting ? record.deleted.at(-1) : undefined
+  return latest ? withTombstone(record, { ...latest, isPending: true }) : record
 }
 
 /** A directory that no host has used names its process only in its groups. */

@@ -24,9 +24,14 @@ interface ProcessRecord {
   /** The evidence of a rollback. It is stored, because the witness may be down at the next start. */
   readonly rollback?: string | undefined
   readonly unloadEpoch?: number | undefined
+  /** The latest labels that `allowRollback` has had, oldest first. */
+  readonly labels?: readonly string[]
+  /** Set until the restore with the last label is complete: the peers whose counts it has checked. */
+  readonly restoredWith?: readonly NodeId[] | undefined
 }
 
 const MAX_RUNS = 64
+const MAX_LABELS = 64
 const NO_COUNT: WriteCount = [0, 0]
 
 export class RollbackCheck {
@@ -39,6 +44,10 @@ export class RollbackCheck {
    * other run, such as one of release 0.8, may have changed a replica without updating its record.
    */
   readonly unloadEpoch: number | undefined
+  /** True if `allowRollback` is `true` or a new label. */
+  readonly isOldCopy: boolean
+  /** True from such a start until `endRestore`, or a start without the label. */
+  isRestoring: boolean
   readonly #catalog: GroupCatalog
   readonly #run: number
   readonly #runs: readonly WriteCount[]
@@ -46,9 +55,10 @@ export class RollbackCheck {
   /** The run of this process that each peer has named last, and that was found in the directory. */
   readonly #checked = new Map<NodeId, number>()
   readonly #accepted: Map<NodeId, WriteCount>
-  /** The peers whose counts were checked in this run before the latest save. */
-  #settled = new Set<NodeId>()
-  readonly #isAllowed: boolean
+  /** The peers whose counts were checked in this restore before the latest save. */
+  #settled: Set<NodeId>
+  readonly #labels: readonly string[]
+  readonly #hasLabel: boolean
   readonly #id: NodeId
   /** A directory without groups has nothing to lose, and may just be a wrong location. It has no count. */
   readonly #isUsed: () => boolean
@@ -60,14 +70,21 @@ export class RollbackCheck {
     options: {
       readonly id: NodeId
       readonly random: number
-      readonly allowRollback: boolean
+      readonly allowRollback: string | boolean
       readonly mayUnload: boolean
     },
   ) {
     const { id, random, allowRollback } = options
     const stored = JSON.parse(record ?? '{}') as Partial<ProcessRecord>
-    const { runs = [], peers = [], accepted = [], rollback } = stored
+    const { runs = [], peers = [], accepted = [], labels = [], restoredWith, rollback } = stored
     checkProcess(id, stored.id)
+    const isNewLabel = typeof allowRollback === 'string' && !labels.includes(allowRollback)
+    const isResumed = restoredWith !== undefined && allowRollback === labels.at(-1)
+    this.isOldCopy = isNewLabel || allowRollback === true
+    this.isRestoring = this.isOldCopy || isResumed
+    this.#hasLabel = isNewLabel || isResumed
+    this.#labels = isNewLabel ? [...labels, allowRollback].slice(-MAX_LABELS) : labels
+    this.#settled = new Set(isResumed ? restoredWith : [])
     const [hasGroups, writesAtStart] = [groups.length > 0, catalog.writes]
     this.#isUsed = () => hasGroups || catalog.writes > writesAtStart
     this.#id = id
@@ -75,12 +92,11 @@ export class RollbackCheck {
     // The number of writes distinguishes runs even if a test injects a constant `random`.
     this.#run = 1 + Math.floor(random * 2 ** 52) + catalog.writes
     this.#runs = [...runs, [this.#run, catalog.writes] as const].slice(-MAX_RUNS)
-    const epoch = allowRollback ? undefined : stored.unloadEpoch
+    const epoch = this.isOldCopy ? undefined : stored.unloadEpoch
     this.unloadEpoch = options.mayUnload ? (epoch ?? this.#run) : undefined
     this.#counts = new Map(peers)
     this.#accepted = new Map(accepted)
-    this.#isAllowed = allowRollback
-    this.rollback = allowRollback ? undefined : rollback
+    this.rollback = this.isOldCopy ? undefined : rollback
   }
 
   stampFor(peer: NodeId): Uint8Array {
@@ -98,10 +114,11 @@ export class RollbackCheck {
     const ours: WriteCount = [reader.u64(), reader.u64()]
     const checkedRun = reader.u64()
     if (!this.#reaches(ours) && String(this.#accepted.get(peer)) !== String(ours)) {
-      if (this.#isAllowed) this.#accepted.set(peer, ours)
-      this.noteRollback(`${JSON.stringify(peer)} has seen writes that it lacks`)
+      if (this.isRestoring && (this.isOldCopy || !this.#settled.has(peer)))
+        this.#accepted.set(peer, ours)
+      else this.noteRollback(`${JSON.stringify(peer)} has seen writes that it lacks`)
     }
-    this.isChanged ||= this.#isAllowed && !this.#settled.has(peer)
+    this.isChanged ||= this.isRestoring && !this.#settled.has(peer)
     if (this.rollback !== undefined) return
     this.#checked.set(peer, ours[0])
     // A peer's new run replaces the count only after the peer has checked that count.
@@ -113,13 +130,20 @@ export class RollbackCheck {
   }
 
   noteRollback(evidence: string): void {
-    if (this.#isAllowed) return
     this.rollback ??= evidence
+    this.isChanged = true
+  }
+
+  /** Has no effect while `allowRollback` is `true`. */
+  endRestore(): void {
+    if (!this.#hasLabel) return
+    this.isRestoring = false
     this.isChanged = true
   }
 
   async save(): Promise<void> {
     this.isChanged = false
+    const checked = new Set([...this.#settled, ...this.#checked.keys()])
     const record = {
       id: this.#id,
       runs: this.#runs,
@@ -127,15 +151,16 @@ export class RollbackCheck {
       accepted: [...this.#accepted],
       rollback: this.rollback,
       unloadEpoch: this.unloadEpoch,
+      labels: this.#labels,
+      restoredWith: this.isRestoring && this.#hasLabel ? [...checked] : undefined,
     }
-    const checked = new Set(this.#checked.keys())
     await this.#catalog.saveProcess(JSON.stringify(record satisfies ProcessRecord))
     this.#settled = checked
   }
 
   /** Whether a start without `allowRollback` would accept this peer's count. */
   isSettled(peer: NodeId): boolean {
-    return !this.#isAllowed || peer === this.#id || this.#settled.has(peer)
+    return !this.isRestoring || peer === this.#id || this.#settled.has(peer)
   }
 
   #reaches([run, writes]: WriteCount): boolean {
@@ -160,6 +185,6 @@ export function rollbackError(id: NodeId, evidence: string): RaftError {
     'WRONG_STORAGE',
     `the directory of the process ${JSON.stringify(id)} was lost or is an old copy (${evidence}), so ` +
       'it must not vote in any group. Check the location. If the right directory is lost, start a ' +
-      'process with a new id and an empty directory, and move the groups to it',
+      'process with a new id and an empty directory, and move the groups to it. To use an old copy, set allowRollback to a new label',
   )
 }

@@ -13,12 +13,13 @@ import { effectError } from '../rules/effects.ts'
 import { ancestorsAfter, drawIdentity } from '../rules/identity.ts'
 import {
   asCreated,
+  asLoaded,
   asRemoved,
   checkTransition,
   type GroupRecord,
   hasPendingWork,
   isUnloaded,
-  type LiveRecord,
+  type LoadedRecord,
   type NewRecord,
 } from '../rules/records.ts'
 import type { ReplicaState, Report } from '../rules/reports.ts'
@@ -85,7 +86,7 @@ export class Replica<Group extends HostedGroup> {
   }
 
   get isUnloaded(): boolean {
-    return isUnloaded(this.record, this.#context.unloadEpoch)
+    return isUnloaded(this.record)
   }
 
   /** Null unless the replica is running. */
@@ -135,7 +136,12 @@ export class Replica<Group extends HostedGroup> {
   get report(): Report {
     const { record, state, isStopped } = this
     if (record.state !== 'live' || state !== null) return { ...record, replica: state }
-    return { ...record, identity: this.view, replica: null, log: isStopped ? this.#log : undefined }
+    return {
+      ...record,
+      identity: this.view,
+      replica: null,
+      log: isStopped ? this.#log : undefined,
+    } as Report
   }
 
   get state(): ReplicaState | null {
@@ -182,10 +188,10 @@ export class Replica<Group extends HostedGroup> {
     this.#view = this.#log = undefined
   }
 
-  /** Saves changes to the record of a live replica. */
-  update(changes: Partial<LiveRecord>): Promise<void> {
+  /** Saves changes to the record of a live replica, which then no longer counts as unloaded. */
+  update(changes: Partial<LoadedRecord>): Promise<void> {
     assert(this.record.state === 'live', 'only a live replica is updated')
-    return this.save({ ...this.record, ...changes })
+    return this.save({ ...asLoaded(this.record), ...changes })
   }
 
   /** Updates `view` from the storage of a replica that is neither running nor starting. */
@@ -279,6 +285,7 @@ export class Replica<Group extends HostedGroup> {
   start(hints: StartHints = {}): void {
     const { isRolledBack, recovery } = this.record
     if (this.#run !== null || isRolledBack === true || recovery !== undefined) return
+    assert(this.isLive && !this.isUnloaded, 'a replica runs only if its record says so')
     const { pacer, environment } = this.#context.shared
     pacer.cancel(this.name)
     this.#cancelRetry?.()
@@ -296,20 +303,12 @@ export class Replica<Group extends HostedGroup> {
     this.#context.onRun(this.name, true)
   }
 
-  /**
-   * Covers a lost event, after which a replica without a leader would wait for this one. `process` is
-   * set if the report is the response to a poll.
-   */
-  wakeIfNeeded({ replica, state, unloadedIn, generation }: Report, process?: NodeId): void {
+  /** Covers a lost event, after which a replica without a leader would wait for another member. */
+  wakeIfNeeded({ replica, state }: Report): void {
     const leader = this.member?.raft.leader
     const pausing = this.#run?.transport.pausing
     if (replica?.leader === null && (leader === null || leader === this.id)) pausing?.wakeSoon()
-    // An unloaded member may have missed every message of this replica's campaign.
-    else if (leader === null && replica === null && state === 'live') {
-      if (process !== undefined && unloadedIn !== undefined)
-        pausing?.forgetDeferral(formatReplicaId(process, generation))
-      pausing?.checkMembers(false)
-    }
+    else if (leader === null && replica === null && state === 'live') pausing?.checkMembers(false)
   }
 
   /** Starts a stored replica, or completes an interrupted deletion, unless a retry is scheduled. */
@@ -351,24 +350,22 @@ export class Replica<Group extends HostedGroup> {
   }
 
   async unload(): Promise<void> {
-    const raft = this.member?.raft
-    assert(raft !== undefined, 'only a running replica is unloaded')
-    this.transitionAtMs = this.#context.shared.environment.now()
+    const { shared, unloadEpoch: unloadedIn } = this.#context
+    const needsLeader = this.member?.raft.leader === null || undefined
+    this.transitionAtMs = shared.environment.now()
     await this.#run?.unload()
-    const isSettled = raft.commitIndex === raft.lastIndex && raft.membership.outgoing.length === 0
-    await this.update({
-      identity: this.view,
-      founders: undefined,
-      unloadedIn: this.#context.unloadEpoch,
-      needsLeader: isSettled ? undefined : true,
-    })
+    const { view: identity, record } = this
+    assert(identity !== undefined && unloadedIn !== undefined, 'only a known replica is unloaded')
+    const { joinedTerm, predatesHost } = record
+    const fields = { identity, joinedTerm, predatesHost, unloadedIn, needsLeader }
+    await this.save({ ...asRemoved(record), state: 'live', ...fields })
   }
 
   /** The record changes first, because a replica that runs at a crash must start again afterwards. */
   async #load(hints?: StartHints): Promise<void> {
     if (this.isUnloaded) this.transitionAtMs = this.#context.shared.environment.now()
     try {
-      if (this.isUnloaded) await this.update({ unloadedIn: undefined })
+      if (this.isUnloaded) await this.update({})
     } catch (cause) {
       const message = inGroup(this.name, `it could not be loaded (${String(cause)})`)
       this.#context.onFailure(message)
@@ -400,7 +397,7 @@ export class Replica<Group extends HostedGroup> {
 
   #handleStop(cause: Error | null): void {
     const { name, id } = this
-    if (cause instanceof LostLogError && this.#context.allowRollback) {
+    if (cause instanceof LostLogError && this.#context.isRestoring) {
       const saving = this.change(async () => {
         if (this.isLive && this.id === id) await this.update({ isRolledBack: true })
       })

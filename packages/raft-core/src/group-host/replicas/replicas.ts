@@ -21,15 +21,8 @@ import {
   isUnloaded,
   NO_RECORD,
 } from '../rules/records.ts'
-import {
-  hasEnded,
-  hasNoWrites,
-  isElecting,
-  liveView,
-  type Report,
-  reportedPeers,
-} from '../rules/reports.ts'
-import { membersOf } from '../rules/view.ts'
+import { hasEnded, hasNoWrites, liveView, type Report, reportedPeers } from '../rules/reports.ts'
+import { isQuorum, membersOf } from '../rules/view.ts'
 import { leaderPriorityOf } from './leader-priority.ts'
 import { Replica } from './replica.ts'
 import { UnloadedRecords } from './unloaded-records.ts'
@@ -45,8 +38,11 @@ export type ExchangeOptions = Patience & Pick<Report, 'isPassive'>
 /** The replicas of a process. Keeps them consistent with what the other processes report. */
 export class Replicas<Group extends HostedGroup> {
   readonly unloaded: UnloadedRecords = new UnloadedRecords()
-  /** The unloaded replicas that differ from another member, and wait for the pacer. */
-  readonly outdated: Set<string> = new Set()
+  /**
+   * The groups in which a member is behind, although no running leader may report that, each with the
+   * process whose replica differs from this one.
+   */
+  readonly outdated: Map<string, NodeId> = new Map()
   readonly #context: HostContext<Group>
   readonly #requests: Requests
   readonly #replicas = new Map<string, Replica<Group>>()
@@ -64,8 +60,8 @@ export class Replicas<Group extends HostedGroup> {
     this.#requests = requests
     for (const entry of entries) {
       const { name, hasStorage } = entry
-      const record = recordOf(entry)
-      if (isUnloaded(record, context.unloadEpoch) && !hasPendingWork(record))
+      const record = recordOf(entry, context.unloadEpoch)
+      if (isUnloaded(record) && !hasPendingWork(record))
         this.unloaded.add(name, record, entry.record as string)
       else if (hasStorage || hasPendingWork(record))
         this.#replicas.set(name, new Replica(context, name, record, hasStorage))
@@ -121,8 +117,9 @@ export class Replicas<Group extends HostedGroup> {
     if (isChanging || hasPendingWork(record) || this.#replicas.get(name) !== replica) return
     if (hasStorage && !replica.isUnloaded) return
     this.#replicas.delete(name)
-    if (hasStorage) this.unloaded.add(name, record)
-    else if (record !== NO_RECORD) this.#ended.set(name, record)
+    if (isUnloaded(record)) return this.unloaded.add(name, record)
+    this.outdated.delete(name)
+    if (record !== NO_RECORD) this.#ended.set(name, record)
   }
 
   #recordOf(name: string): GroupRecord {
@@ -136,33 +133,37 @@ export class Replicas<Group extends HostedGroup> {
 
   #unloadedRecord(name: string): GroupRecord | undefined {
     const record = this.#recordOf(name)
-    return isUnloaded(record, this.#context.unloadEpoch) ? record : undefined
+    return isUnloaded(record) ? record : undefined
   }
 
   positionOf(name: string): ReplicaPosition {
     const position = this.unloaded.peek(name)?.position
     if (position !== undefined) return position
-    const report = this.reportOn(name)
-    return positionIn(report, isUnloaded(report, this.#context.unloadEpoch))
+    const replica = this.#replicas.get(name)
+    const isInTransition = replica?.failure === null && replica.transitionAtMs > -Infinity
+    return positionIn(this.reportOn(name), isInTransition || replica?.isUnloaded === true)
   }
 
-  /** Loads a replica that differs from another member. The poll finds a deletion or a removal. */
-  updateSoon(name: string): void {
-    const { shared, spawn } = this.#context
+  /**
+   * Loads a replica that differs from the one on `process`, unless it could not elect a leader. The poll
+   * finds a deletion or a removal.
+   */
+  updateSoon(name: string, process: NodeId): void {
+    const { shared, spawn, isLost } = this.#context
+    const view = this.#unloadedRecord(name)?.identity
+    if (this.has(name)) this.outdated.set(name, process)
+    if (view === undefined) return
     const update = (): void => {
-      this.get(name)?.resume()
-      spawn(name, this.poll(name, { isBrief: true }))
+      const isPassive = !isQuorum(view, (voter) => !isLost(processOf(voter)))
+      if (!isPassive) this.get(name)?.resume()
+      spawn(name, this.poll(name, { isBrief: true, isPassive }))
     }
-    if (this.#unloadedRecord(name) === undefined) return
-    this.outdated.add(name)
     shared.pacer.add(name, update, false)
   }
 
   reportOn(name: string): Report {
     const report = this.#replicas.get(name)?.report ?? { ...this.#recordOf(name), replica: null }
-    // Only this host can tell whether the record is from an earlier epoch.
-    const unloadedIn = isUnloaded(report, this.#context.unloadEpoch) ? report.unloadedIn : undefined
-    return { ...report, unloadedIn, claims: this.#claims.get(name) } as Report
+    return { ...report, claims: this.#claims.get(name) }
   }
 
   /** Whether `process` has been silent since before this process learned of the name's latest deletion. */
@@ -184,14 +185,14 @@ export class Replicas<Group extends HostedGroup> {
     }
   }
 
-  /** Completes interrupted recoveries, and flags every replica if the directory may be an old copy. */
-  async prepare(): Promise<void> {
+  /** Completes interrupted recoveries, and flags every replica if the directory is an old copy. */
+  async prepare({ isOldCopy }: { readonly isOldCopy: boolean }): Promise<void> {
     const prepare = async (replica: Replica<Group>): Promise<void> => {
       // The replica reports the failure and retries, but that would clear a later `isRolledBack`.
       await replica.settleRecovery().catch((error: unknown) => {
-        if (this.#context.allowRollback) throw error
+        if (isOldCopy) throw error
       })
-      if (this.#context.allowRollback && replica.isLive && replica.record.isRolledBack !== true)
+      if (isOldCopy && replica.isLive && replica.record.isRolledBack !== true)
         await replica.update({ isRolledBack: true })
     }
     await Promise.all(Array.from(this.#replicas.values(), prepare))
@@ -235,7 +236,7 @@ export class Replicas<Group extends HostedGroup> {
     const { isPassive } = options
     const own = { ...this.reportOn(name), isPassive }
     const report = await this.#requests.call(process, 'exchange', [name, own], options)
-    if (report !== null) await this.accept(name, { ...report, isPassive }, process)
+    if (report !== null) await this.accept(name, { ...report, isPassive })
     return report
   }
 
@@ -267,18 +268,16 @@ export class Replicas<Group extends HostedGroup> {
   }
 
   /** Deletes or creates the replica if another process's report requires that. */
-  async accept(name: string, report: Report, process?: NodeId): Promise<void> {
+  async accept(name: string, report: Report): Promise<void> {
     // A restore takes long, and the sender must learn in the meantime that the name is in use.
     if (this.#recordOf(name).state === 'importing') return
     if (!this.#mayStayUnloaded(name, report)) await this.#awaitStart(name)
     const isCreated = await this.change(name, async (replica) => {
       await this.#applyEvidence(replica, report)
-      replica.wakeIfNeeded(report, process)
+      replica.wakeIfNeeded(report)
       // The sender cannot join, so this replica's creation may need a repair.
       replica.needsPoll ||=
         hasNoWrites(replica.state) && hasEnded(report, replica.record.generation)
-      // An old copy waits for a leader, which the sender may elect and unload again before the next poll.
-      replica.needsPoll ||= replica.record.isRolledBack === true && isElecting(report)
       return await this.#joinIfListed(replica, report)
     })
     if (isCreated) await this.#awaitStart(name)
@@ -311,7 +310,7 @@ export class Replicas<Group extends HostedGroup> {
   }
 
   async #joinIfListed(replica: Replica<Group>, report: Report): Promise<boolean> {
-    const { id, allowRollback, awaitedPeers } = this.#context
+    const { id, isRestoring, awaitedPeers } = this.#context
     const { record, isLive, view } = replica
     const generation = listedGeneration(id, record, report)
     const identity = liveView(report)
@@ -338,7 +337,7 @@ export class Replicas<Group extends HostedGroup> {
       identity,
       founders: isFounder ? peers : undefined,
       joinedTerm: identity.term,
-      isRolledBack: (allowRollback && wasVoter) || undefined,
+      isRolledBack: (isRestoring && wasVoter) || undefined,
       predatesHost: report.predatesHost,
     } as const
     await replica.create(fields, [report])
@@ -372,19 +371,21 @@ export class Replicas<Group extends HostedGroup> {
     await Promise.race([starting, sleep(shared.environment, START_WAIT_MS, waiting.signal)])
   }
 
-  /** Starts a replica that a peer needs. Returns false unless the replica is stored here. */
-  noteNeeded(name: string, generation: number, need: Need): boolean {
+  /** Starts a replica that a peer needs. Returns null unless the replica is stored here. */
+  noteNeeded(name: string, generation: number, need: Need): 'loading' | 'failing' | null {
     const replica = this.get(name)
-    if (!replica?.isLive || replica.record.generation !== generation) return false
-    if (replica.isStopped || replica.isStarted) return true
+    if (!replica?.isLive || replica.record.generation !== generation) return null
+    // An old copy counts as loading, because the other members must stay loaded to replace it.
+    const state = replica.failure === null ? 'loading' : 'failing'
+    if (replica.isStopped || replica.isStarted) return state
     if (need === 'now') replica.resume()
     else this.#context.shared.pacer.add(name, () => this.get(name)?.resume(), need === 'soon')
-    return true
+    return state
   }
 
   /** Handles a Raft message for a replica that is not running, or has not admitted it. */
   noteContact({ name, from, generation, mayCreate, hadEntries }: Contact): void {
-    const { spawn, onRollback, allowRollback } = this.#context
+    const { spawn, onRollback, isRestoring } = this.#context
     const replica = this.get(name)
     const record = this.#recordOf(name)
     if (replica?.isLive && generation === record.generation) {
@@ -392,7 +393,7 @@ export class Replicas<Group extends HostedGroup> {
       return
     }
     if (replica?.isChanging) return
-    if (hadEntries && generation > record.generation && !allowRollback)
+    if (hadEntries && generation > record.generation && !isRestoring)
       onRollback(inGroup(name, 'its leader has replicated entries to it, but it has no replica'))
     else if (!isWithoutHost(this.#context.shared, from)) spawn(name, this.exchange(name, from))
     // Without a host, the sender cannot check this directory, so its message must rule out earlier votes.

@@ -1,19 +1,22 @@
 import type { GroupMember } from '../../contracts/group-context.ts'
+import { runAfter } from '../../environment.ts'
 import { RaftError } from '../../errors.ts'
-import { GroupTransport } from '../../shared-transport/group-transport.ts'
-import { processOf } from '../../shared-transport/replica-id.ts'
 import type { Message } from '../../messages.ts'
 import { CLUSTER_ID_INDEX } from '../../protocol/cluster-id.ts'
+import { GroupTransport } from '../../shared-transport/group-transport.ts'
+import { processOf } from '../../shared-transport/replica-id.ts'
 import { bootstrapMembership, type NodeId, type Peer } from '../../types.ts'
 import { inGroup, namesGroup } from '../../warnings.ts'
 import type { HostContext } from '../context.ts'
 import type { GroupOptions, HostedGroup } from '../contract.ts'
 import { initialIdentity } from '../rules/identity.ts'
-import { leaderPriorityOf } from './leader-priority.ts'
 import type { GroupRecord } from '../rules/records.ts'
+import { leaderPriorityOf } from './leader-priority.ts'
 
 const UNLOADED =
   'the call had no effect, because the host has unloaded this replica. Call get again'
+
+const SLOW_CLOSE_MS = 10_000
 
 interface Owner {
   readonly name: string
@@ -96,7 +99,7 @@ export class Run<Group extends HostedGroup> {
     this.#stopping.abort(reason)
   }
 
-  /** Whether the node is paused, and has no user and no work that it could do. */
+  /** Whether the node is paused and settled, and has no user and no work that it could do. */
   mayUnload(): boolean {
     const { member, group, transport } = this
     const { name, id } = this.#owner
@@ -104,7 +107,7 @@ export class Run<Group extends HostedGroup> {
     const { appliedIndex, commitIndex, lastIndex, leader } = member.raft
     const applicableIndex = leader === null ? commitIndex : lastIndex
     if (appliedIndex < Math.max(applicableIndex, CLUSTER_ID_INDEX)) return false
-    if (this.#context.shared.pacer.has(name)) return false
+    if (!this.#context.shared.pacer.isSettled(name)) return false
     // A follower must first report that it has recovered from a slow write.
     if (leader !== null && leader !== id && member.ticksUntilWork() < Infinity) return false
     try {
@@ -121,7 +124,7 @@ export class Run<Group extends HostedGroup> {
     const { raftGroup, pausing, member } = this.transport
     const error = new RaftError('UNAVAILABLE', inGroup(this.#owner.name, UNLOADED))
     if (raftGroup.unloading) raftGroup.unloading.error = error
-    pausing?.allowLeaving()
+    pausing?.noteUnload()
     this.stop(error)
     await Promise.all([member?.close(), this.ended])
   }
@@ -179,7 +182,7 @@ export class Run<Group extends HostedGroup> {
     if (typeof group?.node?.close !== 'function')
       throw new TypeError('start must resolve with an object that has a node, such as { node }')
     if (this.transport.member !== null) return group
-    await closeGroup(group)
+    await this.#close(group)
     throw new TypeError('start must pass its options to startNode or startKvStore')
   }
 
@@ -198,15 +201,28 @@ export class Run<Group extends HostedGroup> {
       })
       this.group = null
       isRemoved = cause instanceof RaftError && cause.code === 'REMOVED'
-      await closeGroup(group)
+      await this.#close(group)
     } catch (error) {
       cause ??= error as Error
     }
     await release().catch((error: Error) => (cause ??= error))
     onEnd(cause, isRemoved)
   }
-}
 
-function closeGroup(group: HostedGroup): Promise<void> {
-  return group.close === undefined ? group.node.close() : group.close()
+  async #close(group: HostedGroup): Promise<void> {
+    const { shared, warn } = this.#context
+    const stopTimer = runAfter(shared.environment, SLOW_CLOSE_MS, () =>
+      warn(
+        inGroup(
+          this.#owner.name,
+          `it has not closed within ${SLOW_CLOSE_MS} ms, and cannot start again or be deleted until then. Check its close method and the disk`,
+        ),
+      ),
+    )
+    try {
+      await (group.close === undefined ? group.node.close() : group.close())
+    } finally {
+      stopTimer()
+    }
+  }
 }

@@ -1,28 +1,29 @@
 import { processOf } from '../../shared-transport/replica-id.ts'
 import type { NodeId } from '../../types.ts'
 import { positionOf } from '../rules/position.ts'
-import type { GroupRecord } from '../rules/records.ts'
-import { membersOf, type View } from '../rules/view.ts'
+import type { UnloadedRecord } from '../rules/records.ts'
+import { membersOf } from '../rules/view.ts'
 
-/** Shared by all groups whose members have the same node ids. */
-interface Members {
+/** Shared by all groups whose members have the same node ids, and that agree in `needsLeader`. */
+interface Placement {
   readonly key: string
   readonly processes: readonly NodeId[]
+  /** The record of one of these groups. */
+  readonly example: UnloadedRecord
   groups: number
 }
 
 /** The record is kept as JSON, which needs the least memory. The other fields avoid parsing it. */
-export interface UnloadedRecord {
+export interface Summary {
   readonly json: string
-  readonly members: Members
+  readonly placement: Placement
   readonly position: string
-  readonly needsLeader: boolean
 }
 
 /** The records of the unloaded replicas. */
 export class UnloadedRecords {
-  readonly #records = new Map<string, UnloadedRecord>()
-  readonly #members = new Map<string, Members>()
+  readonly #records = new Map<string, Summary>()
+  readonly #placements = new Map<string, Placement>()
 
   get size(): number {
     return this.#records.size
@@ -32,43 +33,44 @@ export class UnloadedRecords {
     return this.#records.keys()
   }
 
-  peek(name: string): UnloadedRecord | undefined {
+  peek(name: string): Summary | undefined {
     return this.#records.get(name)
   }
 
-  get(name: string): GroupRecord | undefined {
+  get(name: string): UnloadedRecord | undefined {
     const json = this.#records.get(name)?.json
-    return json === undefined ? undefined : (JSON.parse(json) as GroupRecord)
+    return json === undefined ? undefined : (JSON.parse(json) as UnloadedRecord)
   }
 
-  add(name: string, record: GroupRecord, json: string = JSON.stringify(record)): void {
-    const view = record.identity as View
-    const key = JSON.stringify([view.voters, view.outgoing, view.learners])
-    const members = this.#members.get(key) ?? {
+  add(name: string, record: UnloadedRecord, json: string = JSON.stringify(record)): void {
+    const view = record.identity
+    const key = JSON.stringify([view.voters, view.outgoing, view.learners, record.needsLeader])
+    const placement = this.#placements.get(key) ?? {
       key,
       processes: membersOf(view).map(processOf),
+      example: record,
       groups: 0,
     }
-    if (members.groups++ === 0) this.#members.set(key, members)
-    const needsLeader = record.needsLeader === true
-    this.#records.set(name, { json, members, position: positionOf(view), needsLeader })
+    if (placement.groups++ === 0) this.#placements.set(key, placement)
+    this.#records.set(name, { json, placement, position: positionOf(view) })
   }
 
   /** Removes and returns a record. */
-  take(name: string): GroupRecord | undefined {
-    const members = this.#records.get(name)?.members
-    if (members === undefined) return undefined
-    if (--members.groups === 0) this.#members.delete(members.key)
+  take(name: string): UnloadedRecord | undefined {
+    const placement = this.#records.get(name)?.placement
+    if (placement === undefined) return undefined
+    if (--placement.groups === 0) this.#placements.delete(placement.key)
     const record = this.get(name)
     this.#records.delete(name)
     return record
   }
 
-  /** Counts the groups that have a member on a process for which `matches` is true. */
-  countWith(matches: (process: NodeId) => boolean): number {
-    let total = 0
-    for (const { processes, groups } of this.#members.values())
-      if (processes.some(matches)) total += groups
-    return total
+  /** Lists the groups that match. `matches` must depend only on the members and on `needsLeader`. */
+  namesWith(matches: (record: UnloadedRecord) => boolean): readonly string[] {
+    const found = new Set([...this.#placements.values()].filter(({ example }) => matches(example)))
+    const names: string[] = []
+    if (found.size === 0) return names
+    for (const [name, { placement }] of this.#records) if (found.has(placement)) names.push(name)
+    return names
   }
 }

@@ -1,9 +1,12 @@
-/** Decides which replicas stay in memory. Each process decides by itself, and notifies no other. */
+/** Decides which replicas stay in memory. Each process decides  by itself. */
 import { runAfter } from '../../environment.ts'
 import { RaftError } from '../../errors.ts'
+import { processOf } from '../../shared-transport/replica-id.ts'
 import { unlessAborted } from '../../waiting.ts'
+import { inGroup } from '../../warnings.ts'
 import type { HostContext } from '../context.ts'
 import type { HostedGroup } from '../contract.ts'
+import type { Replica } from './replica.ts'
 import type { Replicas } from './replicas.ts'
 
 /** The application has this long to use the result of `get`, even if others wait for its slot. */
@@ -41,6 +44,7 @@ export class Unloading<Group extends HostedGroup> {
   /** When each unload in progress began. */
   readonly #unloading = new Map<string, number>()
   readonly #waiting = new Set<Waiter>()
+  #hasWarned = false
   #stopTimer: (() => void) | null = null
 
   constructor(context: HostContext<Group>, replicas: Replicas<Group>) {
@@ -110,8 +114,10 @@ export class Unloading<Group extends HostedGroup> {
   check(): void {
     const nowMs = this.#now()
     for (const [name, { activeAtMs, requestedAtMs }] of Array.from(this.#loaded))
-      if (this.#replicas.get(name)?.isPaused !== true) this.#touch(name, requestedAtMs)
-      else if (nowMs - activeAtMs >= this.#afterMs) this.#unload(name)
+      if (this.#replicas.get(name)?.isPaused !== true) {
+        this.#touch(name, requestedAtMs)
+        this.#warnOfLeaseReads(name)
+      } else if (nowMs - activeAtMs >= this.#afterMs) this.#unload(name)
     this.#makeSpace()
   }
 
@@ -146,7 +152,7 @@ export class Unloading<Group extends HostedGroup> {
     if (replica?.isChanging || !isUnused()) return
     this.#unloading.set(name, this.#now())
     const unloading = this.#replicas
-      .change(name, async (current) => (isUnused() ? await current.unload() : undefined))
+      .change(name, async (current) => (isUnused() ? await this.#close(current) : undefined))
       .finally(() => {
         this.#unloading.delete(name)
         if (this.#waiting.size > 0) this.#makeSpace()
@@ -154,13 +160,37 @@ export class Unloading<Group extends HostedGroup> {
     this.#context.spawn(name, unloading)
   }
 
+  /** The status must still show a member that is behind. Only the leader knows of it. */
+  #close(replica: Replica<Group>): Promise<void> {
+    const { outdated } = this.#replicas
+    const raft = replica.member?.raft
+    const behind = raft?.peers.find(({ matchIndex }) => matchIndex < raft.lastIndex)
+    if (behind === undefined) outdated.delete(replica.name)
+    else outdated.set(replica.name, processOf(behind.id))
+    return replica.unload()
+  }
+
+  #warnOfLeaseReads(name: string): void {
+    if (this.#hasWarned || this.#replicas.get(name)?.member?.options.reads !== 'lease') return
+    this.#hasWarned = true
+    const message =
+      "no group with reads: 'lease' is unloaded, because it never pauses. Remove that option"
+    this.#context.warn(inGroup(name, message))
+  }
+
   #hasSlot(name: string): boolean {
     return (this.#loaded.has(name) && !this.#unloading.has(name)) || this.#holds.has(name)
   }
 
+  /** Background work has the pacer's limit instead, so that it cannot take every slot from the calls. */
   #usedSlots(): number {
+    const paced = this.#context.shared.pacer
+      .admitted()
+      .filter((name) => this.#loaded.has(name) && !this.#holds.has(name))
     const reserved = [...this.#holds.keys(), ...this.#unloading.keys()]
-    return this.#loaded.size + reserved.filter((name) => !this.#loaded.has(name)).length
+    return (
+      this.#loaded.size - paced.length + reserved.filter((name) => !this.#loaded.has(name)).length
+    )
   }
 
   #touch(name: string, requestedAtMs: number): void {

@@ -12,8 +12,9 @@ export function positionOf({ cluster, term, index }: View): string {
   return [cluster, term, index].join(' ')
 }
 
-export function positionIn(report: Report, isUnloaded: boolean): ReplicaPosition {
+/** `isExact` is true if the report has the last entry even though the replica is not running. */
+export function positionIn(report: Report, isExact: boolean): ReplicaPosition {
   if (report.state !== 'live') return report.generation < 0 ? null : false
   const view = liveView(report)
-  return view !== undefined && (report.replica !== null || isUnloaded) ? positionOf(view) : true
+  return view !== undefined && (report.replica !== null || isExact) ? positionOf(view) : true
 }

@@ -40,7 +40,7 @@ interface ReplicaFields {
     | undefined
   /** Set while the replica is unloaded, to the host's `unloadEpoch`. `identity` is then exact. */
   readonly unloadedIn?: number | undefined
-  /** True if the unloaded replica needs a leader, to commit its log or to complete a membership change. */
+  /** True if the replica was unloaded without a leader. */
   readonly needsLeader?: boolean | undefined
 }
 
@@ -54,11 +54,22 @@ type InState<State, Allowed extends keyof ReplicaFields> = History & {
 type GoneRecord = InState<'gone', never>
 /** A backup is being restored, so the data is incomplete. */
 type ImportingRecord = InState<'importing', 'identity'>
-export type LiveRecord = InState<'live', keyof ReplicaFields>
-export type GroupRecord = GoneRecord | ImportingRecord | LiveRecord
+/** The replica starts with the host, unless it is rolled back or being recovered. */
+export type LoadedRecord = InState<
+  'live',
+  Exclude<keyof ReplicaFields, 'unloadedIn' | 'needsLeader'>
+>
+export type UnloadedRecord = InState<
+  'live',
+  Exclude<keyof ReplicaFields, 'founders' | 'isRolledBack' | 'recovery'>
+> & {
+  readonly identity: View
+  readonly unloadedIn: number
+}
+export type GroupRecord = GoneRecord | ImportingRecord | LoadedRecord | UnloadedRecord
 
 /** The record of a new replica, without the history of its name. */
-export type NewRecord<Full = LiveRecord | ImportingRecord> = Full extends History
+export type NewRecord<Full = LoadedRecord | ImportingRecord> = Full extends History
   ? Omit<Full, 'left' | 'deleted' | 'rebuild'>
   : never
 
@@ -87,8 +98,16 @@ export function hasPendingWork({ deleted, rebuild }: GroupRecord): boolean {
   return rebuild !== undefined || deleted.some(({ isPending }) => isPending)
 }
 
-export function isUnloaded({ state, unloadedIn }: GroupRecord, epoch: number | undefined): boolean {
-  return state === 'live' && unloadedIn !== undefined && unloadedIn === epoch
+export function needsRebuild({ isRolledBack, rebuild }: GroupRecord): boolean {
+  return isRolledBack === true || rebuild !== undefined
+}
+
+export function isUnloaded(record: GroupRecord): record is UnloadedRecord {
+  return record.unloadedIn !== undefined
+}
+
+export function asLoaded(record: LoadedRecord | UnloadedRecord): LoadedRecord {
+  return { ...record, unloadedIn: undefined, needsLeader: undefined }
 }
 
 export function isDeletedIn({ deleted }: GroupRecord, group: View): boolean {
@@ -108,7 +127,7 @@ export function asDeleted(record: GroupRecord, tombstone: Tombstone, process: No
   return { ...withTombstone(asRemoved(record), tombstone), generation, rebuild: undefined }
 }
 
-export function asRemoved(record: GroupRecord, left: View | undefined = record.left): GroupRecord {
+export function asRemoved(record: GroupRecord, left: View | undefined = record.left): GoneRecord {
   const { generation, deleted, rebuild } = record
   return { generation, state: 'gone', left, deleted, rebuild }
 }

@@ -1,0 +1,234 @@
+/** Without requests, background work ends. Every group is then complete, or the status names it. */
+import { describe, expect, test } from 'vitest'
+import type { GroupHostOptions } from '../../src/group-host/index.ts'
+import { pass, until } from '../shared-transport/network.ts'
+import { Hosts, type Room, startRoom } from './hosts.ts'
+
+type Options = Partial<GroupHostOptions<Room>>
+
+const ABC = ['a', 'b', 'c']
+const UNLOAD = { unloadAfterMs: 1_000 }
+
+/** Starts three hosts with one write in each group. `loads` counts and delays the later starts. */
+async function startGroups(names: readonly string[], options: Options = UNLOAD) {
+  const hosts = new Hosts(ABC)
+  const loads = { count: 0, delayMs: (_id: string): number => 0 }
+  const launch = (id: string, more?: Options) =>
+    hosts.start(id, {
+      async start(given, name) {
+        loads.count += 1
+        await pass(loads.delayMs(id))
+        return await startRoom(given, name)
+      },
+      ...options,
+      ...more,
+    })
+  const expectRest = async (): Promise<void> => {
+    const { count } = loads
+    await pass(20_000)
+    expect(loads.count).toBe(count)
+  }
+  const isReady = (): boolean =>
+    ABC.every((id) => {
+      const { peers, starting, leaderless, degraded } = hosts.at(id).status()
+      return (
+        starting + leaderless.length + degraded === 0 && peers.every(({ state }) => state === 'up')
+      )
+    })
+  for (const id of ABC) await launch(id)
+  for (const name of names) {
+    await hosts.at('a').create(name, ABC)
+    await hosts.write('a', name, 'first')
+  }
+  await pass(10_000)
+  return { hosts, loads, launch, expectRest, isReady }
+}
+
+const commandsOn = (hosts: Hosts, id: string, name: string) =>
+  hosts
+    .directory(id)
+    .groups.get(name)
+    ?.disk?.entries.filter(({ type }) => type === 'command').length
+
+describe('the members stop loading each other', () => {
+  test.each([3_000, 70_000])('if a load takes %i ms', async (delayMs) => {
+    const { hosts, loads, expectRest } = await startGroups(['room'])
+    loads.delayMs = () => delayMs
+    await hosts.at('a').get('room')
+    await pass(delayMs + 10_000)
+    expect(ABC.map((id) => hosts.at(id).status().unloaded)).toEqual([1, 1, 1])
+    await expectRest()
+  })
+
+  test.each(ABC)('if %s holds the group', async (id) => {
+    const { hosts, expectRest } = await startGroups(['room'])
+    using _ = await hosts.at(id).hold('room')
+    await pass(10_000)
+    await expectRest()
+  })
+
+  test('after a process has missed writes, which it has once the hosts are ready', async () => {
+    const names = ['1', '2', '3', '4', '5', '6']
+    const { hosts, loads, launch, expectRest, isReady } = await startGroups(names, {
+      ...UNLOAD,
+      maxLoadedGroups: 2,
+    })
+    await hosts.stop('c')
+    for (const name of names) await hosts.write('a', name, 'missed')
+    await pass(5_000)
+    loads.delayMs = (id) => 500 * (1 + ABC.indexOf(id))
+    await launch('c')
+    await until(isReady)
+    expect(names.filter((name) => commandsOn(hosts, 'c', name) !== 2)).toEqual([])
+    await pass(10_000)
+    await expectRest()
+  })
+})
+
+test('a member whose starts hang does not take the slots of the other processes', async () => {
+  const names = Array.from({ length: 12 }, (_, at) => `${at}`)
+  const { hosts, loads } = await startGroups(names, { ...UNLOAD, maxLoadedGroups: 1 })
+  loads.delayMs = (id) => (id === 'c' ? 60_000 : 0)
+  for (const name of names) await hosts.write('a', name, 'second')
+  await pass(5_000)
+  expect(hosts.at('b').status().unloaded).toBeGreaterThan(names.length / 2)
+})
+
+describe('the status names an unloaded group', () => {
+  test('as degraded without a member, and as leaderless without a majority', async () => {
+    const { hosts, expectRest } = await startGroups(['room'])
+    await hosts.stop('c')
+    await expectRest()
+    expect(hosts.at('a').status()).toMatchObject({ degradedGroups: ['room'], leaderless: [] })
+    await hosts.stop('b')
+    await expectRest()
+    expect(hosts.at('a').status()).toMatchObject({ unloaded: 1, leaderless: ['room'] })
+  })
+
+  test('until its failing member has caught up', async () => {
+    const { hosts, launch, expectRest, isReady } = await startGroups(['room'])
+    await hosts.stop('c')
+    await launch('c', { start: () => Promise.reject(new Error('broken')) })
+    await hosts.write('a', 'room', 'missed')
+    await expectRest()
+    expect(hosts.at('a').status()).toMatchObject({ unloaded: 1, degradedGroups: ['room'] })
+    await hosts.stop('c')
+    await launch('c')
+    await until(isReady)
+    expect(commandsOn(hosts, 'c', 'room')).toBe(2)
+  })
+})
+
+describe('a rebuild', () => {
+  test('starts although the only intact replica is unloaded, and rests while a process is down', async () => {
+    const { hosts, loads, launch, expectRest, isReady } = await startGroups(['room'])
+    await hosts.stop('bc')
+    await launch('b', { allowRollback: 'first' })
+    await expectRest()
+    loads.delayMs = () => 700
+    await launch('c', { allowRollback: 'first' })
+    await until(isReady)
+    expect(await hosts.voters('c', 'room')).toBe('a,b~1,c~1')
+  })
+
+  test('restores a member that was removed just before the next rollback', async () => {
+    const { hosts, launch, isReady } = await startGroups(['room'], {})
+    await hosts.stop('a')
+    hosts.network.loses = () => hosts.storing('room') === 'bc'
+    await launch('a', { allowRollback: true })
+    await until(() => hosts.storing('room') === 'bc')
+    await hosts.stop('b')
+    await launch('b', { allowRollback: true })
+    await pass(5_000)
+    hosts.network.loses = () => false
+    await until(isReady)
+    expect((await hosts.at('c').describe('room'))?.members).toEqual(ABC)
+  })
+})
+
+describe('a label in allowRollback', () => {
+  test('acts once per directory, and the restore ends by itself', async () => {
+    const { hosts, launch, isReady } = await startGroups(['room'], {})
+    const restart = async (allowRollback: string): Promise<string> => {
+      await hosts.stop('c')
+      await launch('c', { allowRollback })
+      await until(isReady)
+      return await hosts.voters('a', 'room')
+    }
+    expect([await restart('first'), await restart('first')]).toEqual(['a,b,c~1', 'a,b,c~1'])
+    await pass(65_000)
+    expect(hosts.at('c').status().rollback).toBeUndefined()
+    expect([await restart('second'), await restart('first')]).toEqual(['a,b,c~2', 'a,b,c~2'])
+  })
+
+  test('continues its restore after a restart', async () => {
+    const { hosts, launch, isReady } = await startGroups(['room'])
+    await hosts.stop('abc')
+    hosts.directories.delete('c')
+    await launch('c', { allowRollback: 'first' })
+    await pass(65_000)
+    await hosts.stop('c')
+    for (const id of ABC) await launch(id, { allowRollback: id === 'c' && 'first' })
+    await until(isReady)
+    expect(await hosts.voters('c', 'room')).toBe('a,b,c~1')
+  })
+
+  test('does not hide a later rollback', async () => {
+    const { hosts, launch, isReady } = await startGroups(['room'], {})
+    const options = { allowRollback: 'first' }
+    await hosts.stop('c')
+    await launch('c', options)
+    await until(isReady)
+    const copy = hosts.directory('c').copy()
+    await hosts.write('c', 'room', 'second')
+    await pass(1_000)
+    await hosts.stop('c')
+    hosts.directories.set('c', copy)
+    expect(await (await launch('c', options)).stopped).toMatchObject({ code: 'WRONG_STORAGE' })
+  })
+
+  test.each(['', 'false', '0'])('must not be "%s"', async (allowRollback) => {
+    await expect(new Hosts(['a']).start('a', { allowRollback })).rejects.toThrow(TypeError)
+  })
+})
+
+describe('a host reports', () => {
+  async function startWith(start: NonNullable<Options['start']>): Promise<Hosts> {
+    const hosts = await Hosts.start('a', { ...UNLOAD, start })
+    await hosts.at('a').create('room', ['a'])
+    return hosts
+  }
+
+  test('a close that hangs', async () => {
+    const hosts = await startWith(async (options, name) => ({
+      ...(await startRoom(options, name)),
+      close: () => pass(30_000),
+    }))
+    await pass(20_000)
+    expect(hosts.warnings).toEqual([expect.stringMatching(/"room".*has not closed/)])
+  })
+
+  test('once that lease reads prevent unloading', async () => {
+    const hosts = await startWith((options, name) =>
+      startRoom({ ...options, reads: 'lease' }, name),
+    )
+    await hosts.at('a').create('other', ['a'])
+    await pass(5_000)
+    expect(hosts.warnings).toEqual([expect.stringContaining("reads: 'lease'")])
+  })
+
+  test('a failed snapshot', async () => {
+    const hosts = await startWith(async (options, name) => {
+      const room = await startRoom({ ...options, snapshotEntries: 2 }, name)
+      room.machine.snapshot = () => {
+        throw new Error('broken')
+      }
+      return room
+    })
+    for (const value of ABC) await hosts.write('a', 'room', value)
+    await pass(500)
+    expect(hosts.at('a').status().failedSnapshots).toEqual([
+      { name: 'room', message: expect.stringContaining('broken') },
+    ])
+  })
+})
