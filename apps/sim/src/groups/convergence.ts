@@ -3,6 +3,8 @@ import type { Deployment } from './deployment.ts'
 import type { Group } from './group.ts'
 import { type Host, RECOVERY_TIMEOUTS } from './host.ts'
 
+const NOT_PREFERRED = 'is not led by its preferred process'
+
 /** Returns what is still wrong, or null. */
 type Check = () => string | null
 
@@ -82,7 +84,7 @@ async function awaitAll({ world }: Deployment, checks: readonly Check[]): Promis
   const startMs = world.clock.now
   const isReached = (): boolean => {
     // With constant loss, the backoff of the transfers to a preferred leader can exceed the time limit.
-    if (world.clock.now - startMs > 10_000)
+    if (world.clock.now - startMs > 10_000 && latest?.endsWith(NOT_PREFERRED))
       world.network.conditions = { ...world.network.conditions, loss: 0 }
     const problem = checks.reduce<string | null>((found, check) => found ?? check(), null)
     if (problem !== latest) world.record('check: convergence', problem ?? 'reached')
@@ -137,8 +139,7 @@ function checkPaused({ name, members }: Group, hosts: readonly Host[]): string |
   for (const { node, priority } of replicas) {
     const { id, role, isPaused, membership } = node.status()
     if (membership.peers.length !== members.length) return `${name} has other members on ${id}`
-    if (role === 'leader' && priority < highest)
-      return `${name} is not led by its preferred process`
+    if (role === 'leader' && priority < highest) return `${name} ${NOT_PREFERRED}`
     if (!isPaused) return `${name} is not paused on ${id}`
   }
   return null

@@ -5,9 +5,10 @@
 import type { ClusterId } from '@coracle/raft-core'
 import type { World } from '../operator/world.ts'
 import { Deployment } from './deployment.ts'
-import { type Host, RECOVERY_TIMEOUTS, type Replica } from './host.ts'
+import { drawUnloading, type Host, RECOVERY_TIMEOUTS, type Replica } from './host.ts'
 import { NameHistory } from './name-history.ts'
 import { Operators } from './operators.ts'
+import { awaitRest } from './rest.ts'
 
 const FAULT_TIMEOUTS = 4
 
@@ -25,7 +26,7 @@ export async function operateConcurrently(world: World): Promise<void> {
     isHarsh: true,
     hasFaults,
     maxPacedGroups: random.pick([1, undefined]),
-    mayUnload: random.chance(0.5),
+    ...drawUnloading(world, 0.5),
   })
   const operators = new Operators(deployment)
   const histories = ['a', 'b', 'c'].map(
@@ -50,6 +51,7 @@ export async function operateConcurrently(world: World): Promise<void> {
   for (const host of deployment.hosts) host.isCalm = true
   world.network.heal()
   await converge(run, { mayRecover: disaster === loseProcesses })
+  await awaitRest(deployment)
   for (const history of histories)
     await checkName(run, history, { isIntact: disaster !== restoreDirectories })
 }
@@ -162,21 +164,13 @@ async function converge(run: Run, { mayRecover }: { readonly mayRecover: boolean
     if (latest !== null && mayRecover && ++checks % 100 === 0)
       for (const history of histories)
         for (const host of hosts)
-          if (await isLeaderless(host, history.name)) {
+          if (host.running?.status().leaderless.includes(history.name)) {
             const isEmpty = hosts.every((each) => !each.statusOf(history.name)?.lastIndex)
             await operators[isEmpty ? 'delete' : 'recover'](history, host)
           }
     return latest === null
   }
   await world.eventually('every stored replica serves', isReached, 2 * RECOVERY_TIMEOUTS)
-}
-
-/** An unloaded group shows that it has lost its majority only once it is requested. */
-async function isLeaderless(host: Host, name: string): Promise<boolean> {
-  using held = host.mayUnload ? await host.call('hold', (running) => running.hold(name)) : null
-  // The status ignores the first seconds of a load.
-  if (held) await host.world.clock.sleep(2_500)
-  return host.running?.status().leaderless.includes(name) === true
 }
 
 /** Every stored replica has the same log as a majority of its voters, and as all other members. */
@@ -204,7 +198,8 @@ function findProblem(hosts: readonly Host[], host: Host, name: string): string |
   if (running === null) return `${id} is down`
   // Two groups of one name may need the same process, and then wait for an operator.
   const clusters = new Set(hosts.flatMap((each) => each.stored.get(name)?.lineage?.cluster ?? []))
-  if (clusters.size < 2 && running.status().rollback?.groups.includes(name))
+  const isBlocked = clusters.size > 1 && host.blockedRebuilds.has(name)
+  if (!isBlocked && running.status().rollback?.groups.includes(name))
     return `${id} still rebuilds ${name}`
   if (!stored.has(name) && !running.list().includes(name)) return null
   if (host.mayUnload) return findStoredProblem(hosts, host, name)

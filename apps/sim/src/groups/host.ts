@@ -11,7 +11,7 @@ import {
   wrapStorage,
   wrapTransport,
 } from '@coracle/raft-core'
-import { type GroupOptions, type StartedGroupHost, startGroupHost } from '@coracle/raft-core/groups'
+import { type GroupOptions, type RunningGroupHost, startGroupHost } from '@coracle/raft-core/groups'
 import { RECOVERY_TERM_STEP } from '@coracle/raft-core/internal'
 import type { Database } from '@coracle/simulator/world'
 import { sharedStorageOn } from '@coracle/storage-level'
@@ -39,6 +39,8 @@ export interface Conditions {
   readonly hasFaults?: boolean
   /** Lets most starts of a host unload idle replicas. */
   readonly mayUnload?: boolean
+  /** The longest time that a replica needs to load, also after the faults have ended. */
+  readonly maxLoadMs?: number
   /** The limit of each process's pacer. */
   readonly maxPacedGroups?: number | undefined
 }
@@ -87,20 +89,28 @@ const UNLOADING = [
   { unloadAfterMs: 4_000 },
   { unloadAfterMs: 2_000, maxLoadedGroups: 2 },
   { maxLoadedGroups: 2 },
+  { maxLoadedGroups: 1 },
   {},
 ]
 const INJECTED = 'an injected failure'
 /** The last one is correct if an initial member starts late, and a partition hides the leader. */
 const EXPECTED_WARNING = new RegExp(
-  `${INJECTED}|the temporary directory is full|does not bootstrap the group`,
+  `${INJECTED}|the temporary directory is full|does not bootstrap the group|allowRollback is set|has not closed within`,
 )
 const CONFLICT_WARNING =
   /cannot join|earlier create|another cluster|created twice|initial voters|[rR]ollback|[Aa]nother group/
+const BLOCKED_REBUILD = /^group "(.+?)".*after the rollback.*another replica or group/
 /** The keys of a group's data start with `d` and the group's number. */
 const DATA_KEY = /^64.{16}/
 
+/** Lets some runs unload replicas, half of them with slow loads. */
+export function drawUnloading({ random }: World, chance: number, maxLoadMs = 2_500): Conditions {
+  if (!random.chance(chance)) return {}
+  return { mayUnload: true, maxLoadMs: random.pick([0, 0, maxLoadMs / 5, maxLoadMs]) }
+}
+
 /** A machine whose process runs a group host. Checks the history of each of its replicas. */
-export class Host extends SimulatedHost<StartedGroupHost<Replica>, World> {
+export class Host extends SimulatedHost<RunningGroupHost<Replica>, World> {
   readonly id: string
   peers: readonly Peer[] = []
   directory: Directory = emptyDirectory()
@@ -109,7 +119,12 @@ export class Host extends SimulatedHost<StartedGroupHost<Replica>, World> {
   /** The groups that fail to start, to apply commands and to delete their state. */
   readonly failing: Set<string> = new Set()
   readonly stored: Map<string, Stored> = new Map()
+  /** The groups whose rebuild needs a process that has another group of the same name. */
+  readonly blockedRebuilds: Set<string> = new Set()
   replicasCreated = 0
+  lastLoadMs = 0
+  /** A value of `allowRollback` that the operator never removes. */
+  forgottenRollback: boolean | string = false
   onCluster: (name: string, cluster: ClusterId, createdAtMs: number) => void = () => {}
   hasDiskError = false
   isLoadingSlowly = false
@@ -207,7 +222,7 @@ export class Host extends SimulatedHost<StartedGroupHost<Replica>, World> {
     return { directory: this.copyDirectory(), stored: structuredClone(this.stored) }
   }
 
-  /** Sets `allowRollback` until the status says that it can be removed. */
+  /** Sets `allowRollback` until the status says that it can be removed, or permanently to a label. */
   startFromCopy({ directory, stored }: Copy): void {
     this.directory = directory
     this.stored.clear()
@@ -215,6 +230,7 @@ export class Host extends SimulatedHost<StartedGroupHost<Replica>, World> {
     this.#histories.clear()
     this.#isRetired = false
     this.#allowsRollback = true
+    if (this.world.random.chance(0.5)) this.forgottenRollback = 'restore'
     this.resume()
   }
 
@@ -245,7 +261,7 @@ export class Host extends SimulatedHost<StartedGroupHost<Replica>, World> {
   /** Resolves with null if the call rejects with a RaftError, or if the process is down or exits. */
   async call<Value>(
     what: string,
-    work: (host: StartedGroupHost<Replica>) => Promise<Value>,
+    work: (host: RunningGroupHost<Replica>) => Promise<Value>,
   ): Promise<Value | null> {
     if (this.running === null) return null
     let notify = (): void => {}
@@ -262,7 +278,7 @@ export class Host extends SimulatedHost<StartedGroupHost<Replica>, World> {
     }
   }
 
-  #startHost(process: Process): Promise<StartedGroupHost<Replica>> {
+  #startHost(process: Process): Promise<RunningGroupHost<Replica>> {
     const { world, id } = this
     const { clock, random } = world
     const waitForDisk = async (): Promise<void> => {
@@ -275,10 +291,12 @@ export class Host extends SimulatedHost<StartedGroupHost<Replica>, World> {
       if (this.hasDiskError) throw new Error(INJECTED)
     }
     const device = { delay: waitForDisk, sync }
-    const { isHarsh = false } = this.#conditions
+    const { isHarsh = false, maxLoadMs = 0 } = this.#conditions
     const loadState = async (): Promise<void> => {
       const isSlow = this.isLoadingSlowly || (isHarsh && !this.isCalm && random.chance(0.15))
+      this.lastLoadMs = clock.now
       if (isSlow) await clock.sleep(random.next() * 6_000)
+      else if (maxLoadMs > 0) await clock.sleep((1 - random.next() / 2) * maxLoadMs)
       await waitForDisk()
     }
     // Like TCP, the transport drops messages until it has connected.
@@ -289,7 +307,7 @@ export class Host extends SimulatedHost<StartedGroupHost<Replica>, World> {
       transport: wrapTransport(transport, {
         send: (message) => (clock.now < connectedAtMs ? undefined : transport.send(message)),
       }),
-      allowRollback: this.#allowsRollback,
+      allowRollback: this.forgottenRollback || this.#allowsRollback,
       disk: sharedStorageOn(
         openEngine(this.directory.table, device),
         this.directory.files.open(device),
@@ -305,6 +323,8 @@ export class Host extends SimulatedHost<StartedGroupHost<Replica>, World> {
       onWarning: (message) => {
         if (!process.isAlive()) return
         world.record('warning', `${id}: ${message}`)
+        const [, blocked] = BLOCKED_REBUILD.exec(message) ?? []
+        if (blocked !== undefined) this.blockedRebuilds.add(blocked)
         if (isHarsh && CONFLICT_WARNING.test(message)) return
         if (!this.isRolledBack && !EXPECTED_WARNING.test(message))
           world.violated('no unexpected warning', `${id}: ${message}`)

@@ -2,10 +2,12 @@
  * Faults that hit paused groups. Most of them last until the groups have reacted, because the end of a
  * fault would wake a group that has missed its start.
  */
+import type { NodeStatus } from '@coracle/raft-core'
 import { awaitFailover, awaitPause } from './convergence.ts'
 import type { Deployment } from './deployment.ts'
 import { Group } from './group.ts'
-import type { Host } from './host.ts'
+import { type Host, RECOVERY_TIMEOUTS } from './host.ts'
+import { areReady } from './rest.ts'
 
 interface Target {
   readonly deployment: Deployment
@@ -24,7 +26,10 @@ const OUTAGES: Readonly<Record<string, (target: Target) => Promise<void>>> = {
     target.host.crash()
     return continueWithout(target)
   },
-  'a process is closed': (target) => target.host.whileClosed(() => continueWithout(target)),
+  'a process is closed': async (target) => {
+    await target.host.whileClosed(() => continueWithout(target))
+    await checkReadiness(target)
+  },
   'no replica starts after a restart': async (target) => {
     const { deployment, host } = target
     for (const { name } of deployment.groups) host.failing.add(name)
@@ -122,6 +127,20 @@ export async function injectOutage(deployment: Deployment): Promise<void> {
   world.network.heal()
   host.failing.clear()
   host.resume()
+}
+
+/** Starts a process again. It must have caught up once the status lets a rolling restart continue. */
+async function checkReadiness({ deployment, group, host }: Target): Promise<void> {
+  const { world, hosts, groups } = deployment
+  const { name, members } = group
+  const statusOn = ({ replicas, stored }: Host): NodeStatus | undefined =>
+    replicas.get(name)?.node.status() ?? stored.get(name)?.finalStatus
+  const committed = Math.max(...members.map((member) => statusOn(member)?.commitIndex ?? 0))
+  host.resume()
+  await world.eventually('the hosts are ready', () => areReady(hosts), RECOVERY_TIMEOUTS)
+  const { lastIndex = 0 } = statusOn(host) ?? {}
+  if (groups.has(group) && members.includes(host) && lastIndex < committed)
+    world.violated('the status shows a replica that is behind', `${name} on ${host.id}`)
 }
 
 function isolate({ deployment: { world, hosts }, host }: Target): void {

@@ -4,8 +4,9 @@ import { awaitConvergence, withAwakeLimit } from './convergence.ts'
 import { Deployment } from './deployment.ts'
 import { operateConcurrently } from './emergencies.ts'
 import { Group } from './group.ts'
-import { emptyDirectory, type Host } from './host.ts'
+import { drawUnloading, emptyDirectory, type Host } from './host.ts'
 import { injectOutage } from './outages.ts'
+import { awaitRest } from './rest.ts'
 
 /** The intervals of a host are fixed, so some timeouts must exceed the second after which a peer is lost. */
 const ELECTION_MS = [500, 1_000, 1_500]
@@ -38,7 +39,7 @@ async function disturbCrowd(world: World): Promise<void> {
   const { random } = world
   const deployment = new Deployment(world, random.pick([3, 4]), {
     maxPacedGroups: 1,
-    mayUnload: random.chance(0.3),
+    ...drawUnloading(world, 0.3, 500),
   })
   const { hosts, groups } = deployment
   for (let at = 0; at < CROWD; at++)
@@ -49,6 +50,7 @@ async function disturbCrowd(world: World): Promise<void> {
     await injectOutage(deployment)
     await awaitConvergence(deployment)
   })
+  await awaitRest(deployment)
   await Promise.all(Array.from(groups, (group) => group.use((invariants) => invariants.finish())))
 }
 
@@ -56,7 +58,7 @@ async function operate(world: World): Promise<void> {
   const { random } = world
   const deployment = new Deployment(world, random.pick([3, 4]), {
     maxPacedGroups: random.pick([1, undefined]),
-    mayUnload: random.chance(0.5),
+    ...drawUnloading(world, 0.5),
   })
   const { faults, groups, hosts } = deployment
   // To keep runs short, each has either many changes or many outages.
@@ -69,9 +71,11 @@ async function operate(world: World): Promise<void> {
   for (let left = outages; left > 0; left--) {
     if (hosts[0]?.mayUnload) await world.clock.sleep(random.next() * 6_000)
     if (left === 1 && random.chance(0.3)) await loseDirectory(deployment)
+    else if (left === 1 && random.chance(0.3)) await forgetAllowRollback(deployment)
     else await injectOutage(deployment)
     await awaitConvergence(deployment)
   }
+  await awaitRest(deployment)
   await Promise.all(Array.from(groups, (group) => group.use((invariants) => invariants.finish())))
 }
 
@@ -118,6 +122,19 @@ async function manageGroup(
   for (let left = changes; left > 0; left--) {
     const work = (): Promise<void> => world.sleepTimeouts(random.whole(0, 4)).then(change)
     await (random.chance(0.5) ? group.use((invariants) => invariants.underLoad(work)) : work())
+  }
+}
+
+/** Restarts the processes one at a time with `allowRollback`, without waiting for the rebuilds. */
+async function forgetAllowRollback({ world, hosts }: Deployment): Promise<void> {
+  for (const host of world.random.shuffle(hosts)) {
+    world.record('fault: allowRollback is still set', host.id)
+    host.forgottenRollback = true
+    host.crash()
+    await world.sleepTimeouts(world.random.exponential(1))
+    host.resume()
+    // A rebuild begins a second after the start.
+    await world.clock.sleep(1_000 + world.random.exponential(world.random.pick([30, 2_000])))
   }
 }
 
