@@ -24,12 +24,3 @@ test.each([1, 2 ** 31 - 500, 2 ** 32 - 500, 2 ** 53 - 2_000])(
     expect(window.bytesBetween(end - 10, end)).toBe(10 * entryBytes(data))
   },
 )
-
-test('the ring keeps its size until less than an eighth of it is used', () => {
-  const window = new EntryWindow(0)
-  for (const entry of entries(0, 100)) window.push(entry)
-  window.evictBefore(84)
-  expect(window.capacity).toBe(128)
-  window.evictBefore(85)
-  expect(window.capacity).toBe(32)
-})

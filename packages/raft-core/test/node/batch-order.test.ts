@@ -1,5 +1,6 @@
 import { describe, expect, test } from 'vitest'
 import type { Message, Propose } from '../../src/messages.ts'
+import { BatchSequences } from '../../src/node/batch-order.ts'
 import type { ProposeOptions } from '../../src/node/requests.ts'
 import { only, read, text } from '../support/messages.ts'
 import { watchOutcome, World } from '../support/world.ts'
@@ -279,4 +280,26 @@ describe('restarts and older releases', () => {
       ['first'],
     ])
   })
+})
+
+test("a leader remembers the order of only a follower's recent incarnations, for one term", () => {
+  const sequences = new BatchSequences()
+  const isRemembered = (others: number, term: number): boolean => {
+    const node = `${others} in ${term}`
+    const first = sequences.of(node, 0, 2)
+    for (let incarnation = 1; incarnation <= others; incarnation++)
+      sequences.of(node, incarnation, 2)
+    return sequences.of(node, 0, term) === first
+  }
+  expect([isRemembered(3, 2), isRemembered(1_000, 2), isRemembered(0, 3)]).toEqual([
+    true,
+    false,
+    false,
+  ])
+})
+
+test('a leader considers a batch only once, because the follower may have requeued it', () => {
+  const sequence = new BatchSequences().of('b', 0, 2)
+  const batch = { type: 'propose', from: 'b', to: 'a', term: 2, id: 1, commands: [] } as const
+  expect([sequence.admit(batch), sequence.admit(batch)]).toEqual([true, false])
 })

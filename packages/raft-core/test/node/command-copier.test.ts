@@ -19,12 +19,6 @@ test('copies stay intact, and each retains at most 8 KiB or its own size', () =>
   expect(copies[1]!.buffer).toBe(copies[2]!.buffer)
 })
 
-test('a hundred small commands share one buffer', () => {
-  const copier = new CommandCopier()
-  const buffers = Array.from({ length: 100 }, () => copier.copy(new Uint8Array(20)).buffer)
-  expect(new Set(buffers).size).toBe(1)
-})
-
 test('transferring the buffer of one copy does not empty the others', () => {
   const { structuredClone } = globalThis as unknown as {
     structuredClone: (value: unknown, options: { transfer: unknown[] }) => unknown

@@ -229,3 +229,55 @@ describe('a node with checkInvariants', () => {
     },
   )
 })
+
+describe('a stopped node', () => {
+  test('has no timer, and reports a thrown value that is not an error as an Error', async () => {
+    await using world = await World.of(['a'])
+    const { node, storage } = world.at('a')
+    storage.appends.failure = 'EIO' as never
+    watchOutcome(node.propose(text('x')))
+    await world.settle()
+    expect([await node.stopped, world.timers('a')]).toEqual([new Error('EIO'), []])
+  })
+
+  test('keeps the cause of its failure after it is closed', async () => {
+    await using world = await World.of(['a'])
+    const { node, machine, storage } = world.at('a')
+    const cause = (machine.failure = new Error('poison'))
+    watchOutcome(node.propose(text('x')))
+    await world.settle()
+    const append = vi.spyOn(storage, 'append')
+    await node.close()
+    await expect(node.read()).rejects.toMatchObject({ code: 'STOPPED', cause })
+    expect(append).not.toHaveBeenCalled()
+    expect(cause.message).toBe('poison (while applying log entry 3)')
+    expect(cause.stack).toMatch(/^Error: poison \(while applying log entry 3\)\n\s+at /)
+  })
+
+  test('reports both errors if the trace throws while it reports the failure', async () => {
+    const [bug, broken] = [new Error('bug'), new Error('broken')]
+    await using world = await World.of(['a'], {
+      trace({ type }) {
+        if (type === 'node-failed') throw bug
+      },
+    })
+    const { node, storage } = world.at('a')
+    storage.appends.failure = broken
+    watchOutcome(node.propose(text('x')))
+    await world.settle()
+    expect(await node.stopped).toMatchObject({ errors: [broken, bug] })
+  })
+
+  test('does not trace the failure of a write that was still running', async () => {
+    await using world = await World.of(['a'])
+    const { node, storage, events } = world.at('a')
+    storage.appends.isShut = true
+    watchOutcome(node.propose(text('x')))
+    await world.settle()
+    const closing = node.close()
+    storage.appends.failure = new Error('EIO')
+    storage.appends.open()
+    await closing
+    expect(events.map(({ type }) => type)).not.toContain('node-failed')
+  })
+})

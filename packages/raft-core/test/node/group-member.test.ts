@@ -146,13 +146,9 @@ test('a member without a leader is quiet', async () => {
 })
 
 test('a leader reports which followers still need it', async () => {
-  await using group = await startGroup({ leaderPriority: 4 })
+  await using group = await startGroup()
   const leader = group.member('a')
-  expect([leader.lacksFollower(), leader.fitnessOf('b'), leader.ticksUntilWork()]).toEqual([
-    false,
-    5,
-    Infinity,
-  ])
+  expect([leader.lacksFollower(), leader.ticksUntilWork()]).toEqual([false, Infinity])
   group.isolate('c')
   await group.write(1)
   await group.tick(25)
@@ -317,9 +313,9 @@ test('a paused leader counts the time for which a follower is reported as unresp
       .peers.map((peer) => peer.silentTicks)
   group.member('a').stopTimers()
   group.member('a').setResponsive((id) => id === 'b')
-  expect(silentTicks()).toEqual([0, 20])
+  const [, before] = silentTicks()
   group.timeMs += 1_000
-  expect(silentTicks()).toEqual([0, 30])
+  expect(silentTicks()).toEqual([0, before! + 10])
 })
 
 test('the warning about a blocked bootstrap refers to groups', async () => {

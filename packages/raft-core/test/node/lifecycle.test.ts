@@ -256,3 +256,8 @@ test('the status of a healthy follower has no optional flags', async () => {
   await world.settle()
   expect(node.status().isLeaderDown).toBe(true)
 })
+
+test('the transport learns that the node accepts reordered messages', async () => {
+  await using world = await World.of(['a'])
+  expect(world.receiver('a').acceptsReordering).toBe(true)
+})

@@ -456,3 +456,14 @@ test('proposals get their own results if a membership change is applied between 
     'after is number 3',
   ])
 })
+
+test('proposals stay queued while maySendProposals returns false', async () => {
+  let maySend = false
+  await using world = await World.of(ids, { maySendProposals: (term) => maySend && term === 2 })
+  for (const id of ['a', 'b']) watchOutcome(world.at(id).node.propose(text(id)))
+  await world.tick(2)
+  expect([only(world.sent, 'propose'), world.at('a').machine.state]).toEqual([[], []])
+  maySend = true
+  await world.tick()
+  expect(world.at('a').machine.state).toEqual(['a', 'b'])
+})

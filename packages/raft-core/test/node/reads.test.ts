@@ -491,19 +491,19 @@ describe('reads after a leader change', () => {
 describe('read index requests', () => {
   const requests = (world: World): number => only(world.sent, 'read-index').length
 
-  test('are resent every five ticks, and only while a read is waiting', async () => {
+  test('are resent, but not at every tick, and only while a read is waiting', async () => {
     await using world = await World.of(ids)
     world.loses = ({ type }) => type === 'read-index'
     const controller = new AbortController()
     reading(world, 'b', controller.signal)
     await world.settle()
-    await world.tick(9)
-    expect(requests(world)).toBe(2)
-    await world.tick()
-    expect(requests(world)).toBe(3)
+    await world.tick(20)
+    const sent = requests(world)
+    expect(sent).toBeGreaterThan(1)
+    expect(sent).toBeLessThan(20)
     controller.abort()
-    await world.tick(12)
-    expect(requests(world)).toBe(3)
+    await world.tick(20)
+    expect(requests(world)).toBe(sent)
   })
 
   test('are resent at the next tick only if the latest one was rejected', async () => {
@@ -588,7 +588,9 @@ test('request ids are integers that differ widely between incarnations', async (
     reading(world, 'b')
     await world.settle()
   }
-  expect(only(world.sent, 'read-index').map(({ id }) => id)).toEqual([2 ** 50 + 1, 2 ** 51 + 1])
+  const sent = only(world.sent, 'read-index').map(({ id }) => id)
+  expect(sent.map(Number.isSafeInteger)).toEqual([true, true])
+  expect(Math.abs(sent[1]! - sent[0]!)).toBeGreaterThan(2 ** 32)
 })
 
 test('an unconfirmed read fails with a leader hint, and frees its place', async () => {

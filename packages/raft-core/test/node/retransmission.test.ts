@@ -1,5 +1,6 @@
 import { describe, expect, test } from 'vitest'
 import type { Message } from '../../src/messages.ts'
+import { LossDetector } from '../../src/node/retransmission.ts'
 import { only, text } from '../support/messages.ts'
 import { watchOutcome, World } from '../support/world.ts'
 
@@ -156,5 +157,29 @@ describe('batch retransmission', () => {
     isWanted = false
     await world.tick(25)
     expect(copies(world)).toHaveLength(1)
+  })
+})
+
+describe('a forwarded batch counts as lost', () => {
+  test('only after a loss was reported, and later with each attempt', () => {
+    const losses = new LossDetector()
+    const isLostAt = (now: number, number: number) =>
+      losses.isLost({ number, after: 0, tick: 20 }, now, 10)
+    losses.noteReport(10)
+    expect(isLostAt(99, 1)).toBe(false)
+    losses.noteReport(20)
+    expect([isLostAt(22, 1), isLostAt(22, 9), isLostAt(30, 9)]).toEqual([true, false, true])
+  })
+
+  test('if the leader has acknowledged a probe that was first sent after it', () => {
+    const losses = new LossDetector()
+    let lastId = 0
+    const probeAt = (now: number) => losses.takeProbe(now, 10, () => ++lastId)
+    const isLost = (tick: number) => losses.isLost({ number: 1, after: 0, tick }, 50, 10)
+    expect([probeAt(5), probeAt(14), probeAt(15)]).toEqual([1, null, 1])
+    losses.noteReply(7)
+    expect(isLost(0)).toBe(false)
+    losses.noteReply(1)
+    expect([isLost(4), isLost(5), probeAt(25)]).toEqual([true, false, 2])
   })
 })

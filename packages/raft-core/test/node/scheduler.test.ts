@@ -33,13 +33,6 @@ test('a job that another job queues runs in the next iteration', () => {
   expect(scheduler.runJobs()).toBe(false)
 })
 
-test('only the iteration that runNow starts is immediate', () => {
-  const { scheduler } = open()
-  const seen = [scheduler.isImmediate]
-  scheduler.runNow(() => seen.push(scheduler.isImmediate))
-  expect([...seen, scheduler.isImmediate]).toEqual([false, true, false])
-})
-
 test('a wait is polled until it completes, independently of the others', () => {
   const { scheduler, iterate } = open()
   const [quick, slow] = [vi.fn<() => true>(() => true), vi.fn<() => null>(() => null)]

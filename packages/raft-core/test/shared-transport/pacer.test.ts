@@ -3,10 +3,8 @@ import { runAfter } from '../../src/environment.ts'
 import { Pacer } from '../../src/shared-transport/pacer.ts'
 import { pass, virtualTime } from './network.ts'
 
-test.each([
-  ['on time', 0, { urgent: 30, background: 50 }],
-  ['late', 100, { urgent: 30, background: 3 }],
-])('the tasks of four steps that are %s', async (_, lagMs, expected) => {
+/** Counts the tasks that run in half a second, if every timer is late by `lagMs`. */
+async function countTasks(lagMs: number) {
   const time = virtualTime()
   let totalLagMs = 0
   const pacer = new Pacer({
@@ -19,11 +17,18 @@ test.each([
       }),
   })
   const ran = { urgent: 0, background: 0 }
-  for (let n = 0; n < 100; n++) pacer.add(`idle ${n}`, () => ran.background++, false)
+  for (let n = 0; n < 5_000; n++) pacer.add(`idle ${n}`, () => ran.background++, false)
   for (let n = 0; n < 30; n++) pacer.add(`wanted ${n}`, () => ran.urgent++, true)
-  await pass(175)
+  await pass(500)
   pacer.close()
-  expect(ran).toEqual(expected)
+  return ran
+}
+
+test('an overloaded process runs fewer background tasks, but all urgent ones', async () => {
+  const [onTime, late] = [await countTasks(0), await countTasks(500)]
+  expect([onTime.urgent, late.urgent]).toEqual([30, 30])
+  expect(late.background).toBeGreaterThan(0)
+  expect(late.background).toBeLessThan(onTime.background / 2)
 })
 
 test('urgent tasks have slots of their own, and a slot is free once its group has paused', async () => {

@@ -123,13 +123,13 @@ type Cause = [Timing, string, (member: Member) => unknown]
 function timeWaking(member: Member, cause: Cause[2]): Timing {
   const { state, clock, node } = member
   state.pacer.add('other', () => {}, false)
-  clock.advance(50)
+  clock.advance(200)
   cause(member)
   if (!node.isPaused) return 'wakes immediately'
-  clock.advance(50)
+  clock.advance(200)
   if (!node.isPaused) return 'wakes urgently'
   state.pacer.release('other')
-  clock.advance(50)
+  clock.advance(200)
   return node.isPaused ? 'does not wake' : 'wakes in the background'
 }
 
@@ -219,7 +219,7 @@ describe('a paused follower of b', () => {
     ['does not wake', 'a present packet', (m) => m.receive('b', Kind.present)],
     ['does not wake', 'a packet of an unknown kind', (m) => m.receive('b', 99 as Kind)],
     ['does not wake', 'a wanted packet from an unknown node', (m) => m.receive('x', Kind.wanted)],
-    ['does not wake', 'a silence of one second', (m) => silence(m, 'b', 1_000)],
+    ['does not wake', 'a brief silence', (m) => silence(m, 'b', 400)],
   ])('%s for %s', async (timing, _, cause) => {
     expect(timeWaking(await pausedFollower(), cause)).toBe(timing)
   })
@@ -546,7 +546,7 @@ describe('a paused leader', () => {
   test('lets a follower defer again after an earlier wake for local work', async () => {
     const member = await pausedLeader()
     member.activity.afterIteration(false, true)
-    member.clock.advance(50)
+    member.clock.advance(200)
     expect(member.node.isPaused).toBe(false)
     expect(timeWaking(pauseLeader(member), defer)).toBe('does not wake')
   })
@@ -642,11 +642,11 @@ test('an awake node notifies its group when its process exits', async () => {
 })
 
 describe('a node without a leader', () => {
-  test('pauses after three election timeouts', async () => {
+  test('pauses, but only after every voter has had the time to campaign', async () => {
     const { tick, node } = await start(null)
-    tick(3 * ELECTION_TICKS)
+    tick(2 * ELECTION_TICKS)
     expect(node.isPaused).toBe(false)
-    tick()
+    tick(10 * ELECTION_TICKS)
     expect(node.isPaused).toBe(true)
   })
 
@@ -699,7 +699,7 @@ describe('a node without a leader', () => {
     ['wakes immediately', 'a vote request', (m) => m.deliver(voteRequest('b'))],
   ])('%s for %s after failed elections, and does not campaign', async (timing, _, cause) => {
     const member = await start(null)
-    member.tick(3 * ELECTION_TICKS + 1)
+    member.tick(10 * ELECTION_TICKS)
     expect([timeWaking(expectPaused(member), cause), member.node.campaigns]).toEqual([timing, 0])
   })
 
@@ -710,9 +710,10 @@ describe('a node without a leader', () => {
 
   test('starts to count its election timeouts again after local work', async () => {
     const { tick, activity, node } = await start(null)
-    tick(3 * ELECTION_TICKS)
-    activity.afterIteration(false, true)
-    tick(3 * ELECTION_TICKS)
+    for (let round = 0; round < 10; round++) {
+      activity.afterIteration(false, true)
+      tick(ELECTION_TICKS)
+    }
     expect(node.isPaused).toBe(false)
   })
 

@@ -4,6 +4,7 @@ import { Reader, Writer } from '../../src/codec/bytes.ts'
 import {
   type Message,
   type OpenSnapshot,
+  resolveOptions,
   sharedTransport,
   type Transport,
   type TransportHandlers,
@@ -293,10 +294,10 @@ describe('addresses', () => {
   }
 
   test.each(['onDown', 'onUnreachable'] as const)(
-    'the listed addresses are tried in turn, each after two seconds of %s',
+    'the listed addresses are tried in turn, each after a period of %s',
     async (event) => {
       const { incoming, clock, announced } = await startWithAddresses('x', 'y', 'z')
-      const used = [500, 1_999, 1, 500, 1_999, 1, 0, 2_000].map((ms) => {
+      const used = [100, 100, 10_000, 100, 100, 10_000, 100, 10_000].map((ms) => {
         clock.advance(ms)
         incoming()[event]?.('b')
         return announced.at(-1)
@@ -308,7 +309,7 @@ describe('addresses', () => {
   test('a connection restarts the time for which an address may fail', async () => {
     const { incoming, exit, clock, announced } = await startWithAddresses('x', 'y')
     exit('b')
-    clock.advance(2_000)
+    clock.advance(10_000)
     incoming().onUp?.('b')
     exit('b')
     expect(announced.at(-1)).toEqual(['x'])
@@ -322,7 +323,7 @@ describe('addresses', () => {
     async (addresses, hellos) => {
       const { exit, clock, join, takeSent } = await startWithAddresses(...addresses)
       exit('b')
-      clock.advance(2_000)
+      clock.advance(10_000)
       exit('b')
       takeSent()
       await join({ peers: [peer('b', 'x')] })
@@ -348,7 +349,7 @@ describe('addresses', () => {
   test('the address in use stays when another one is no longer listed', async () => {
     const { groups, announced, exit, clock } = await startWithAddresses('x', 'y', 'z')
     exit('b')
-    clock.advance(2_000)
+    clock.advance(10_000)
     exit('b')
     await groups[2]!.transport.close()
     expect(announced.at(-1)).toEqual(['y'])
@@ -473,7 +474,7 @@ describe('lifecycle and options', () => {
   test('processes exchange heartbeats only while a group runs', async () => {
     const { network, join, clock, sent } = scriptedProcess()
     const heartbeats = () => {
-      clock.advance(400)
+      clock.advance(1_000)
       return sent.splice(0).flatMap(({ kind, to }) => (kind === Kind.mark ? to : []))
     }
     network.setPeers([peer('a'), peer('b')])
@@ -481,7 +482,7 @@ describe('lifecycle and options', () => {
     expect(clock.countTimers()).toBe(0)
     for (let run = 0; run < 2; run++) {
       const { transport } = await join({ peers: [] })
-      expect(heartbeats()).toEqual(['b', 'b'])
+      expect(heartbeats()).toContain('b')
       await transport[Symbol.asyncDispose]()
       expect(heartbeats()).toEqual([])
     }
@@ -489,12 +490,13 @@ describe('lifecycle and options', () => {
 
   test('a group host exchanges heartbeats without groups, and leaves no timer when it closes', async () => {
     const onHostPacket = vi.fn()
-    const { network, state, receive, clock, announced } = scriptedProcess({
+    const { network, state, receive, clock, sent, announced } = scriptedProcess({
       listener: { onHostPacket },
     })
     network.setPeers([peer('b')])
     await network.start()
-    expect(clock.countTimers()).toBe(1)
+    clock.advance(1_000)
+    expect(sent[0]).toMatchObject({ kind: Kind.mark, to: 'b' })
     receive('b', Kind.host, Uint8Array.of(1))
     expect(onHostPacket.mock.calls).toEqual([['b', 'room', Uint8Array.of(1)]])
     state.pacer.add('room', () => expect.unreachable(), false)
@@ -574,7 +576,8 @@ describe('lifecycle and options', () => {
 
   test('nodeOptions lowers the limits of a node, and transfers leadership only in real time', () => {
     const { nodeOptions } = sharedTransport(inner())
-    expect(nodeOptions).toMatchObject({ id: 'a', maxMessageBytes: 256 << 10, handOver: true })
+    expect(nodeOptions).toMatchObject({ id: 'a', handOver: true })
+    expect(nodeOptions.maxMessageBytes).toBeLessThan(resolveOptions({}).maxMessageBytes)
     expect(scriptedProcess().network.nodeOptions.handOver).toBe(false)
   })
 

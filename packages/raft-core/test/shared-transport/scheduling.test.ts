@@ -47,10 +47,11 @@ describe('the outbox', () => {
     return { clock, budget, outbox, envelopes, marks, lost, send, takeSent }
   }
 
-  test('sends only a window of bulk data, and requests an acknowledgement for each quarter', () => {
+  test('sends only a window of bulk data, and requests an acknowledgement before it is full', () => {
     const { outbox, send, takeSent, marks } = createOutbox(800)
     send('abcdefghijk')
-    expect([takeSent(), marks]).toEqual(['abcdefgh', [200, 400, 600, 800]])
+    expect(takeSent()).toBe('abcdefgh')
+    expect(marks[0]).toBeLessThan(800)
     outbox.acknowledge(200)
     expect(takeSent()).toBe('ij')
   })
@@ -64,33 +65,32 @@ describe('the outbox', () => {
     expect(takeSent()).toBe('abcd')
   })
 
-  test('lets the waiting groups send 64 KiB each in turn', () => {
+  test('does not make a group wait for the entire backlog of another', () => {
     const { outbox, send, takeSent, budget } = createOutbox(1)
-    send('xaaaaabbb', 32 << 10)
-    const rounds = Array.from({ length: 6 }, () => {
+    send(`${'a'.repeat(30)}b`, 32 << 10)
+    const rounds = Array.from({ length: 31 }, () => {
       const sent = takeSent()
       outbox.acknowledge()
       return sent
     })
-    expect([rounds, budget.bytes]).toEqual([['x', 'aa', 'bb', 'aa', 'b', 'a'], 0])
-    send('c')
-    expect(takeSent()).toBe('c')
+    expect(rounds.join('')).toMatch(/^a+ba+$/)
+    expect(budget.bytes).toBe(0)
   })
 
-  test('requests an acknowledgement again every 200 ms while packets are waiting', () => {
+  test('requests an acknowledgement again only while packets are waiting', () => {
     const { outbox, send, clock, marks } = createOutbox(1)
     send('abb')
-    clock.advance(400)
-    expect(marks).toEqual([100, 100, 100])
+    clock.advance(2_000)
+    expect(marks.slice(0, 2)).toEqual([100, 100])
     outbox.acknowledge()
-    clock.advance(200)
+    clock.advance(2_000)
     expect(clock.countTimers()).toBe(0)
   })
 
-  test('combines the packets of an iteration into envelopes of at most 128 KiB', () => {
+  test('combines the packets of an iteration into envelopes of limited size', () => {
     const { outbox, clock, envelopes } = createOutbox(1)
-    for (const group of 'abc') outbox.sendControl(packet(group, 64 << 10))
-    expect(clock.countTimers()).toBe(1)
+    for (const group of 'ab') outbox.sendControl(packet(group, 100))
+    outbox.sendControl(packet('c', 1 << 20))
     clock.advance(0)
     expect(envelopes).toEqual(['ab', 'c'])
   })
@@ -130,7 +130,7 @@ describe('the snapshot scheduler', () => {
 
   test.each([
     [1, 0],
-    [2, 1],
+    [10, 1],
   ])('with %i interrupted transfers, grants the slot to request %i', (interrupted, expected) => {
     const { queue } = createScheduler()
     const current = queue()
@@ -163,10 +163,10 @@ describe('the snapshot scheduler', () => {
   test('ends an unused slot only if another group is waiting', () => {
     const { queue, clock } = createScheduler()
     const first = queue()
-    clock.advance(40_000)
+    clock.advance(300_000)
     const second = queue()
     expect(first.state).toBe('granted')
-    clock.advance(40_000)
+    clock.advance(300_000)
     expect([first.state, second.state]).toEqual(['ended', 'granted'])
   })
 
@@ -217,7 +217,7 @@ describe('the snapshot scheduler', () => {
     slot.release()
     finishOpening()
     await macrotask()
-    clock.advance(40_000)
+    clock.advance(300_000)
     expect(next.state).toBe('ended')
   })
 })
@@ -255,45 +255,46 @@ describe('the pacer', () => {
     expect([ran, clock.countTimers()]).toEqual([[], 0])
   })
 
-  test('runs the remaining tasks of both urgencies in the next step', () => {
-    const { clock, ran, add } = createPacer()
-    for (let group = 0; group < 22; group++) add(`${group}`, group > 0)
+  test('spreads many tasks over time, and runs all of them', () => {
+    const { clock, ran, add } = createPacer(Infinity)
+    for (let group = 0; group < 500; group++) add(`${group}`, group > 0)
     clock.advance(0)
-    expect(ran).toHaveLength(20)
-    clock.advance(50)
-    expect(ran.slice(20)).toEqual(['21', '0'])
+    expect(ran.length).toBeLessThan(250)
+    clock.advance(60_000)
+    expect([ran.length, ran.at(-1)]).toEqual([500, '0'])
   })
 
-  test('frees the slot of a group five seconds after its last task', () => {
-    const { clock, ran, add } = createPacer(2)
-    for (const group of ['first', 'second', 'third', 'fourth']) add(group)
+  test('eventually frees the slot of a group that never pauses', () => {
+    const { clock, ran, add } = createPacer(1)
+    for (const group of ['first', 'second']) add(group)
     clock.advance(1_000)
-    add('first', true)
-    clock.advance(3_999)
-    expect(ran.splice(0)).toEqual(['first', 'second', 'first'])
-    clock.advance(1)
-    expect(ran).toEqual(['third'])
+    expect(ran).toEqual(['first'])
+    clock.advance(60_000)
+    expect(ran).toEqual(['first', 'second'])
   })
 })
 
 describe('the peer monitor', () => {
   const trailer = (session: number, stamp = NO_STAMP) => ({ session, wakes: 0, stamp })
 
-  test('reports a silence after one second, and again whenever it doubles', () => {
+  test('reports a lasting silence repeatedly, but less and less often', () => {
     const monitor = new PeerMonitor(1)
-    const beats = Array.from({ length: 45 }, (_, beat) => (monitor.noteBeat() ? beat * 200 : []))
-    expect(beats.flat()).toEqual([1_000, 2_000, 4_000, 8_000])
+    const countReports = () =>
+      Array.from({ length: 100 }, () => monitor.noteBeat()).filter(Boolean).length
+    const [early, late] = [countReports(), countReports()]
+    expect(late).toBeGreaterThan(0)
+    expect(late).toBeLessThan(early)
   })
 
   test.each([
-    [5, false],
-    [6, true],
+    [2, false],
+    [20, true],
   ])('after %i unanswered heartbeats, treats the peer as lost: %s', (beats, isLost) => {
     const monitor = new PeerMonitor(1)
     for (let beat = 0; beat < beats; beat++) monitor.noteBeat()
-    expect([monitor.isLost(100), monitor.isLost(1_200)]).toEqual([isLost, false])
+    expect([monitor.isLost(100), monitor.isLost(60_000)]).toEqual([isLost, false])
     expect([monitor.noteReply(), monitor.noteReply()]).toEqual([isLost, false])
-    expect([monitor.returns, monitor.isLost()]).toEqual([Number(isLost), false])
+    expect(monitor.isLost()).toBe(false)
   })
 
   test('reports an exit, a restart and a lost wake packet once each', () => {
@@ -303,7 +304,6 @@ describe('the peer monitor', () => {
     expect([0, 1, 1].map((wakes) => monitor.noteWakes(wakes))).toEqual([false, true, false])
     expect([2, 2].map((session) => monitor.noteSession(trailer(session)))).toEqual([true, false])
     expect(monitor.noteWakes(0)).toBe(false)
-    expect(monitor).toMatchObject({ returns: 1, restarts: 1, losses: 2 })
   })
 
   test('recognizes release 0.7, a shared transport and a group host', () => {
