@@ -1,40 +1,21 @@
 /** What keeps a store loaded on a group host that unloads idle groups. */
-import { type GroupHostOptions, startGroupHost } from '@coracle/raft-core/groups'
-import { memoryDisk } from '@coracle/storage-memory'
 import { until, virtualWorld } from '@coracle/test-clock'
-import { memoryNetwork } from '@coracle/transport-memory'
-import { expect, onTestFinished, test, vi } from 'vitest'
+import { expect, test, vi } from 'vitest'
 import { kvStateMachine, type StartedKvStore, startKvStore } from '../src/index.ts'
+import { Directory, startHost } from './hosted-store.ts'
 
 /** Long enough for an idle group to pause and be unloaded. */
 const IDLE_MS = 15_000
 
 /** Starts a host with a single group, which is never loaded a second time. */
 async function startHosted() {
-  const { environment, clock } = virtualWorld()
-  const disk: GroupHostOptions<StartedKvStore>['disk'] = {
-    group: () => memoryDisk().open(),
-    delete: async () => {},
-    catalog: {
-      writes: 0,
-      load: async () => ({ record: null, groups: [] }),
-      saveProcess: async () => {},
-      saveGroup: async () => {},
-      createGroup: async () => {},
-    },
-  }
+  const { clock } = virtualWorld()
   const stateMachine = kvStateMachine()
   const cooperative = vi.spyOn(stateMachine, 'cooperative')
-  const host = await startGroupHost({
-    id: 'a',
-    peers: [{ id: 'a', address: '' }],
-    transport: memoryNetwork({ environment }).transport('a'),
-    disk,
-    environment,
+  const host = await startHost(new Directory(), {
     unloadAfterMs: 1_000,
     start: (options) => startKvStore({ ...options, stateMachine, autoCompaction: false }),
   })
-  onTestFinished(() => host.close())
   await host.create('room', ['a'])
   const kv = (await host.get('room'))!
   await kv.put('key', '')

@@ -42,6 +42,10 @@ interface Codec<Value> {
 }
 
 const FLAG = { encode: (): Fields => ({ name: '', clientUrls: [] }), decode: () => PRESENT }
+const TIMESTAMP: Omit<Codec<RevisionTimestamp>, 'id'> = {
+  encode: ({ revision, at }) => ({ name: JSON.stringify({ revision, at }), clientUrls: [] }),
+  decode: ({ name }) => parseTimestamp(name),
+}
 
 const CODECS: { readonly [Name in RecordName]: Codec<Values[Name]> } = {
   migration: {
@@ -69,11 +73,8 @@ const CODECS: { readonly [Name in RecordName]: Codec<Values[Name]> } = {
     },
   },
   fromEtcd: { id: FROM_ETCD.id, ...FLAG },
-  revisionTimestamp: {
-    id: COMPACTION_NOTE_ID,
-    encode: ({ revision, at }) => ({ name: JSON.stringify({ revision, at }), clientUrls: [] }),
-    decode: ({ name }) => parseTimestamp(name),
-  },
+  revisionTimestamp: { id: COMPACTION_NOTE_ID, ...TIMESTAMP },
+  lastWrite: { id: 'last write', ...TIMESTAMP },
   checkedTerm: {
     id: 'checked term',
     encode: ({ term }) => ({ name: String(term), clientUrls: [] }),

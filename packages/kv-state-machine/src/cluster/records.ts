@@ -15,6 +15,8 @@ export interface ClusterRecords {
   /** Present if the cluster was restored from etcd data. */
   readonly fromEtcd: ClusterRecord | null
   readonly revisionTimestamp: (RevisionTimestamp & ClusterRecord) | null
+  /** Unlike `revisionTimestamp`, it is replaced after every write. Only a store with a quota has it. */
+  readonly lastWrite: (RevisionTimestamp & ClusterRecord) | null
   /** The last Raft term that was checked for a recovery (see checked-term.ts). */
   readonly checkedTerm: ({ readonly term: number } & ClusterRecord) | null
 }
@@ -36,6 +38,7 @@ export const NO_RECORDS: ClusterRecords = {
   migrationParts: null,
   fromEtcd: null,
   revisionTimestamp: null,
+  lastWrite: null,
   checkedTerm: null,
 }
 

@@ -45,9 +45,12 @@ export function autoCompactor(options: CompactorOptions, policy: AutoCompaction)
     const revision = target.next(environment.now(), stateMachine.revision)
     if (node.status().role !== 'leader' || isRunning || isCopy(stateMachine)) return
     if (policy.mode === 'periodic' && policy.unlessFromEtcd && isFromEtcd(stateMachine)) return
-    const isTooYoung = isNewLeader && revision === 0 && policy.mode === 'periodic'
+    const isTooYoung = revision === 0 && policy.mode === 'periodic'
     const commands = isTooYoung
-      ? planByTimestamp(stateMachine, timeOfDay(), policy.retentionMs)
+      ? [
+          ...planByLastWrite(stateMachine, timeOfDay(), policy.retentionMs),
+          ...(isNewLeader ? planByTimestamp(stateMachine, timeOfDay(), policy.retentionMs) : []),
+        ]
       : planCompaction(stateMachine, revision)
     isRunning = true
     // Failed proposals are retried at the next check.
@@ -126,6 +129,17 @@ function isCompactable({ compactRevision }: KvStateMachine, revision: number): b
 function planCompaction(state: KvStateMachine, revision: number): readonly Uint8Array[] {
   const isDue = isCompactable(state, revision)
   return isDue ? [encodeCommand({ type: 'compact', request: { revision } })] : []
+}
+
+/** Compacts the history that has expired while the store was stopped or unloaded (last-write.ts). */
+function planByLastWrite(
+  state: KvStateMachine,
+  now: number,
+  retentionMs: number,
+): readonly Uint8Array[] {
+  const last = readRecord(state, 'lastWrite')
+  const isOld = last !== null && now - last.at >= RETENTIONS_PER_NOTE * retentionMs
+  return isOld ? planCompaction(state, last.revision) : []
 }
 
 /**

@@ -7,6 +7,7 @@ import type { KvStateMachine } from '../machine/contract.ts'
 import type { CooperativeKvStateMachine } from '../machine/cooperative-state-machine.ts'
 import { autoCompactor } from '../maintenance/auto-compaction.ts'
 import type { AutoCompaction } from '../maintenance/compaction-policy.ts'
+import { lastWriteRecorder } from '../maintenance/last-write.ts'
 import { leaseDeadlines } from '../maintenance/lease-deadlines.ts'
 import { leaseExpiry } from '../maintenance/lease-expiry.ts'
 import type { KvKeys, KvPair, RunningKvStore, StartedKvStore } from './contract.ts'
@@ -151,8 +152,10 @@ export function createStore(parts: StoreParts, owner: AsyncDisposable): StoreApi
 function startMaintenance(options: StoreParts): readonly Disposable[] {
   const { node, stateMachine, environment, autoCompaction } = options
   const deadlines = leaseDeadlines(stateMachine, environment)
-  const tasks = [leaseExpiry(options, deadlines), deadlines]
+  const tasks: Disposable[] = [leaseExpiry(options, deadlines), deadlines]
   if (autoCompaction === false) return tasks
+  // Without a quota, a late compaction rejects no write, and is not worth the additional entries.
+  if (options.quotaBackendBytes > 0) tasks.push(lastWriteRecorder(options))
   const compactorOptions = {
     ...options,
     // Fall back to 0 if there is no wall clock. The monotonic clock cannot be used, because its
