@@ -3,8 +3,10 @@ import {
   assert,
   type Environment,
   type FirstCommands,
+  type RaftNode,
   type RecoveredData,
   systemEnvironment,
+  type Waiting,
 } from '@coracle/raft-core'
 import {
   checkInteger,
@@ -14,10 +16,11 @@ import {
 } from '@coracle/raft-core/checks'
 import { encodeCommand, ownCommand } from '../commands/command-codec.ts'
 import type { Alarm } from '../commands/types.ts'
+import type { KvStateMachine } from '../machine/contract.ts'
 import type { DurableKvStateMachine } from '../machine/durable-state-machine.ts'
 import { kvStateMachine } from '../machine/state-machine.ts'
 import { decodeSnapshot } from '../snapshot/decode-snapshot.ts'
-import { encodeCheckedTerm } from './checked-term.ts'
+import { encodeCheckedTerm, hasTermJumped } from './checked-term.ts'
 import { raiseRevision } from './raise-revision.ts'
 
 export interface BumpRevisionOptions {
@@ -54,16 +57,45 @@ export function bumpRevision(options: BumpRevisionOptions = {}): FirstCommands {
   if (by !== undefined) checkInteger('by', by)
   return async (data) => {
     const { revision, alarms } = await findLastState(data)
-    const request = { bumpRevision: raiseRevision(revision, by, environment) - revision }
-    // `new-cluster` deletes all alarms and cluster records, so the other commands follow it.
-    return [
-      ownCommand(encodeCommand({ type: 'new-cluster', request })),
-      ...alarms.map((alarm) =>
-        ownCommand(encodeCommand({ type: 'alarm', request: { action: 'raise', alarm } })),
-      ),
-      encodeCheckedTerm(data.last.term),
-    ]
+    const amount = raiseRevision(revision, by, environment) - revision
+    return [...encodeBump(amount, alarms), encodeCheckedTerm(data.last.term)]
   }
+}
+
+/**
+ * Does the work of `bumpRevision()` on a running node, if a recovery or restore has omitted it. Call it
+ * before the store serves requests. Such a node is still the only member, so no other can serve any.
+ */
+export async function bumpIfRecovered(
+  node: RaftNode,
+  {
+    stateMachine,
+    environment,
+  }: { readonly stateMachine: KvStateMachine; readonly environment: Environment },
+  waiting: Waiting,
+): Promise<void> {
+  const { term, membership } = node.status()
+  const isAlone = membership.peers.length === 1 && membership.voters.includes(node.id)
+  if (!isAlone || !hasTermJumped(stateMachine, term)) return
+  // After a crash, the record may be beyond the persisted commit index.
+  await node.read(waiting)
+  if (!hasTermJumped(stateMachine, term)) return
+  const { revision } = stateMachine
+  const amount = raiseRevision(revision, undefined, environment) - revision
+  const commands = encodeBump(amount, stateMachine.alarms())
+  await Promise.all(commands.map((command) => node.propose(command, waiting)))
+  // The record comes last, so that the next start repeats an interrupted attempt.
+  await node.propose(encodeCheckedTerm(term), waiting)
+}
+
+/** `new-cluster` deletes all alarms and cluster records, so the other commands follow it. */
+function encodeBump(amount: number, alarms: readonly Alarm[]): readonly Uint8Array[] {
+  return [
+    ownCommand(encodeCommand({ type: 'new-cluster', request: { bumpRevision: amount } })),
+    ...alarms.map((alarm) =>
+      ownCommand(encodeCommand({ type: 'alarm', request: { action: 'raise', alarm } })),
+    ),
+  ]
 }
 
 /** Returns the state at the end of the log. Replays the log as a node does at startup. */

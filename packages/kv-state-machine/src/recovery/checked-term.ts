@@ -27,6 +27,10 @@ export function encodeCheckedTerm(term: Term): Uint8Array {
   return ownCommand(encodeRecordCommand('checkedTerm', { term }))
 }
 
+export function hasTermJumped(stateMachine: KvStateMachine, term: Term): boolean {
+  return term - (readRecord(stateMachine, 'checkedTerm')?.term ?? 0) >= RECOVERY_TERM_STEP
+}
+
 /**
  * Checks in the background whether revisions may be reused, and warns if so. Records the term, so
  * that later starts do not warn again. `warn` must not throw.
@@ -37,14 +41,12 @@ export function warnOfReusedRevisions(
   warn: (message: string) => void,
 ): void {
   const { term } = node.status()
-  const hasTermJumped = (): boolean =>
-    term - (readRecord(stateMachine, 'checkedTerm')?.term ?? 0) >= RECOVERY_TERM_STEP
 
   async function check(): Promise<void> {
-    if (!hasTermJumped()) return
+    if (!hasTermJumped(stateMachine, term)) return
     // This member may not have applied the record yet.
     await node.read()
-    if (!hasTermJumped()) return
+    if (!hasTermJumped(stateMachine, term)) return
     const hasRecord = readRecord(stateMachine, 'checkedTerm') !== null
     if (hasRecord || stateMachine.revision < MIN_CLOCK_REVISION) warn(WARNING)
     await node.propose(encodeCheckedTerm(term))

@@ -22,6 +22,7 @@ import {
 } from '@coracle/raft-core/checks'
 import { kvStateMachine } from '../machine/state-machine.ts'
 import { type AutoCompaction, checkAutoCompaction } from '../maintenance/compaction-policy.ts'
+import { bumpIfRecovered } from '../recovery/bump-revision.ts'
 import { warnOfReusedRevisions } from '../recovery/checked-term.ts'
 import type {
   ClusteredKvStore,
@@ -105,17 +106,20 @@ async function startOnNode(options: StartKvStoreOptions): Promise<RunningKvStore
       Number.MAX_SAFE_INTEGER,
     ),
   })
+  const { isHosted, unloading } = options.transport.raftGroup ?? {}
+  const waiting = options.signal ? { signal: options.signal } : {}
   try {
     // Otherwise, a watch would report the replayed changes as new.
-    const isRunning = await awaitReplay(node, options.signal ? { signal: options.signal } : {})
+    const isRunning = await awaitReplay(node, waiting)
     const cause = isRunning ? null : await node.stopped
     if (cause !== null && !(cause instanceof RaftError && cause.code === 'REMOVED')) throw cause
+    // A host rebuilds groups by itself, so the application cannot pass `bumpRevision()`.
+    if (isRunning && isHosted) await bumpIfRecovered(node, parts, waiting)
   } catch (error) {
     await node.close()
     throw error
   }
   warnOfReusedRevisions(node, parts.stateMachine, guardCallback(warn, warnOfFailure('onWarning')))
-  const unloading = options.transport.raftGroup?.unloading
   const store = { ...parts, ...timingOf(resolved), node, maxPendingWrites, unloading }
   return { node, backup: node.backup, ...createStore(store, node) }
 }
