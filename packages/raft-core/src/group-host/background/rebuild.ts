@@ -5,15 +5,13 @@
  */
 import type { Storage } from '../../contracts/storage.ts'
 import { RaftError } from '../../errors.ts'
-import { recoverCluster } from '../../node/recover-cluster.ts'
-import { drawClusterId } from '../../protocol/cluster-id.ts'
 import { processOf } from '../../shared-transport/replica-id.ts'
 import { bootstrapMembership, type NodeId, type Peer } from '../../types.ts'
 import { inGroup } from '../../warnings.ts'
 import { wrapStorage } from '../../wrap.ts'
 import { isObsolete, type Moves } from '../calls/moves.ts'
 import type { Operation } from '../calls/operation.ts'
-import { findObstacle, type Survivor, survivorsOf } from '../calls/recover.ts'
+import { findObstacle, recoverAlone, type Survivor, survivorsOf } from '../calls/recover.ts'
 import type { HostedGroup, Move } from '../contract.ts'
 import type { Replica } from '../replicas/replica.ts'
 import { hasIdentity, identityOf, isSuperseded } from '../rules/identity.ts'
@@ -111,16 +109,9 @@ async function recoverCopy<Group extends HostedGroup>(operation: Operation<Group
     // No copy has any entry, so nothing is left of the group.
     if (view.index === 0) return await replica.discard(asRemoved(record))
     const members = membersToRestore(view, poll)
-    const self = { ...context.self(), id }
+    const peers = [context.self(), ...context.peers()]
     await replica.recover(
-      (storage) =>
-        recoverCluster(withMembership(storage, view, [self, ...context.peers()]), {
-          id,
-          members: [self],
-          commitUncertain: true,
-          acceptsNonMember: true,
-          newClusterId: drawClusterId(() => context.shared.environment.random()),
-        }),
+      (storage) => recoverAlone(context, withMembership(storage, view, peers), { id }),
       { members },
     )
   })

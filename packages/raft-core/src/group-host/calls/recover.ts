@@ -1,9 +1,11 @@
 /** Recovery from a lost majority. */
+import type { Storage } from '../../contracts/storage.ts'
 import { RaftError } from '../../errors.ts'
 import { formatReplicaId, processOf } from '../../shared-transport/replica-id.ts'
-import { recoverCluster } from '../../node/recover-cluster.ts'
+import { recoverCluster, type RecoveryOptions } from '../../node/recover-cluster.ts'
 import { drawClusterId } from '../../protocol/cluster-id.ts'
 import type { NodeId } from '../../types.ts'
+import type { HostContext } from '../context.ts'
 import type { HostedGroup, RecoverGroupOptions } from '../contract.ts'
 import { isSameGroup } from '../rules/identity.ts'
 import { afterEffect } from '../rules/effects.ts'
@@ -49,12 +51,8 @@ export async function recoverGroup<Group extends HostedGroup>(
       )
     await replica.recover(async (storage) => {
       const opened = await options.openState?.()
-      await recoverCluster(storage, {
+      await recoverAlone(context, storage, {
         id,
-        members: [{ ...context.self(), id }],
-        commitUncertain: true,
-        acceptsNonMember: true,
-        newClusterId: drawClusterId(() => context.shared.environment.random()),
         firstCommands: options.firstCommands,
         ...(opened && { stateMachine: opened.stateMachine }),
       })
@@ -63,6 +61,21 @@ export async function recoverGroup<Group extends HostedGroup>(
     })
   })
   return await afterEffect('it was recovered', runningGroup(operation))
+}
+
+/** Makes a stopped replica the only member. The caller has checked that no other has a more recent log. */
+export async function recoverAlone<Group extends HostedGroup>(
+  context: HostContext<Group>,
+  storage: Storage,
+  options: Pick<RecoveryOptions, 'id' | 'firstCommands' | 'stateMachine'>,
+): Promise<void> {
+  await recoverCluster(storage, {
+    ...options,
+    members: [{ ...context.self(), id: options.id }],
+    commitUncertain: true,
+    acceptsNonMember: true,
+    newClusterId: drawClusterId(() => context.shared.environment.random()),
+  })
 }
 
 function explain(cause: unknown, options: RecoverGroupOptions): unknown {
