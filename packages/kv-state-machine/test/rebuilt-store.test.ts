@@ -1,8 +1,8 @@
-/** A store on a group host never repeats the revisions of lost writes. */
+/** A store that a group host has rebuilt never repeats the revisions of lost writes. */
 import { memoryStateFiles, type Storage, wrapStorage } from '@coracle/raft-core'
 import { eventually, until } from '@coracle/test-clock'
 import { expect, test } from 'vitest'
-import { bumpRevision, durableKvStateMachine, startKvStore } from '../src/index.ts'
+import { durableKvStateMachine, startKvStore } from '../src/index.ts'
 import { Directory, type HostOptions, startHost } from './hosted-store.ts'
 
 const ROLLBACK = { allowRollback: true, onWarning() {} }
@@ -61,27 +61,13 @@ test.each([0, 1])(
   },
 )
 
-test('a recovery raises the revision without a warning, and fails a resumed watch', async () => {
-  const warnings: string[] = []
-  const host = await startHost(new Directory(), { onWarning: (warning) => warnings.push(warning) })
-  const before = await host.create('room', ['a'])
-  const { revision } = await before.put('key', 'value')
-  await before.node.changeMembership([{ type: 'add-learner', peer: { id: 'b', address: 'b' } }])
-  const kv = await host.recover('room')
-  await expect(kv.watch('key', { startRevision: revision }).next()).rejects.toMatchObject({
-    code: 'COMPACTED',
-  })
-  expect((await kv.put('other', '')).revision).toBeGreaterThan(revision + 1e9)
-  expect([(await kv.get('key'))?.text, warnings]).toEqual(['value', []])
-})
-
-test.each([
-  ['raises the revision', undefined, true],
-  ['keeps the revision with bumpRevision({ by: 0 })', bumpRevision({ by: 0 }), false],
-])('a restore %s', async (_, firstCommands, isRaised) => {
-  const [source, target] = [await startHost(new Directory()), await startHost(new Directory())]
+test('a restore without bumpRevision keeps the revision', async () => {
+  const [source, target] = [
+    await startHost(new Directory()),
+    await startHost(new Directory(), { onWarning() {} }),
+  ]
   const original = await source.create('room', ['a'])
-  const restored = await target.restore('room', source.backup('room'), { firstCommands })
+  const restored = await target.restore('room', source.backup('room'))
   const [lost, next] = [await original.put('key', ''), await restored.put('key', '')]
-  expect(next.revision > lost.revision).toBe(isRaised)
+  expect(next.revision).toBe(lost.revision)
 })

@@ -63,7 +63,7 @@ export function bumpRevision(options: BumpRevisionOptions = {}): FirstCommands {
 }
 
 /**
- * Does the work of `bumpRevision()` on a running node, if a recovery or restore has omitted it. Call it
+ * Does the work of `bumpRevision()` on a running node, if a recovery has omitted it. Call it
  * before the store serves requests. Such a node is still the only member, so no other can serve any.
  */
 export async function bumpIfRecovered(

@@ -106,7 +106,7 @@ async function startOnNode(options: StartKvStoreOptions): Promise<RunningKvStore
       Number.MAX_SAFE_INTEGER,
     ),
   })
-  const { isHosted, unloading } = options.transport.raftGroup ?? {}
+  const { isRebuilt, unloading } = options.transport.raftGroup ?? {}
   const waiting = options.signal ? { signal: options.signal } : {}
   try {
     // Otherwise, a watch would report the replayed changes as new.
@@ -114,7 +114,7 @@ async function startOnNode(options: StartKvStoreOptions): Promise<RunningKvStore
     const cause = isRunning ? null : await node.stopped
     if (cause !== null && !(cause instanceof RaftError && cause.code === 'REMOVED')) throw cause
     // A host rebuilds groups by itself, so the application cannot pass `bumpRevision()`.
-    if (isRunning && isHosted) await bumpIfRecovered(node, parts, waiting)
+    if (isRunning && isRebuilt) await bumpIfRecovered(node, parts, waiting)
   } catch (error) {
     await node.close()
     throw error

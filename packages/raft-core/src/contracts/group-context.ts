@@ -5,8 +5,8 @@ import type { ClusterId, LogIndex, Membership, NodeId, Term } from '../types.ts'
 /** @internal */
 export interface GroupContext {
   readonly name: string
-  /** True if the group has a host, which adds no member until the application's `start` has resolved. */
-  readonly isHosted?: boolean
+  /** True if a host has recovered the group from an old copy. It adds no member until `start` has resolved. */
+  isRebuilt?: boolean
   /** Set if the group's host unloads idle replicas. */
   unloading?: UnloadContext
   /** Set if the group has a host. */

@@ -99,7 +99,7 @@ export interface GroupDescription {
 }
 
 export interface RestoreGroupOptions extends Waiting {
-  /** Commands to commit before any other. `startKvStore` raises its revision without them. */
+  /** Commands to commit before any other. For a key-value store, pass `bumpRevision()`. */
   readonly firstCommands?: FirstCommands | undefined
 }
 

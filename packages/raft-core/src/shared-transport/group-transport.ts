@@ -71,7 +71,6 @@ export class GroupTransport implements Transport, Closable {
       this.maxMessageBytes = maxMessageBytes - OVERHEAD_BYTES - nameBytes
     this.raftGroup = {
       name,
-      isHosted: this.generation !== null,
       queueTransfer: (to, request) => this.#queueTransfer(to, request),
       attach: (member) => this.#attach(member),
     }
