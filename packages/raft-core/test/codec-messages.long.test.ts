@@ -480,10 +480,10 @@ describe('a message from a newer version', () => {
 })
 
 test.each([undefined, {}, { from: 'a' }, { to: 'b' }, { from: null, to: 'b' }])(
-  'decodeMessage throws if its second argument is %j',
+  'the IDs can be added afterwards if the second argument of decodeMessage is %j',
   (ends) => {
     const encoded = encodeMessage(append([]))
-    expect(() => decodeMessage(encoded, ends as never)).toThrow('requires { from, to }')
+    expect({ ...decodeMessage(encoded, ends as never), ...ENDS }).toEqual(append([]))
   },
 )
 

@@ -144,6 +144,11 @@ test('the transport suite accepts Uint8Array subclasses, undefined fields and a 
   })
 })
 
+test('the transport suite explains that messages have no sender', async () => {
+  const suite = runSuite(/arrives unchanged/, { message: (each) => ({ ...each, from: undefined }) })
+  await expect(suite).rejects.toThrow('without a sender')
+})
+
 // These bugs end in a timeout of the suite, so the clock is simulated.
 test.for<[bug: string, title: RegExp, error: RegExp, members: NonNullable<Changes['members']>]>([
   [

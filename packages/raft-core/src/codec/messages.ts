@@ -125,11 +125,10 @@ export function writeMessage(writer: Writer, message: Message): void {
  * Decodes a message, or returns null if the message type was added in a newer version. Entry and
  * command data are views into `bytes`. Invalid bytes always throw a {@link CodecError}.
  *
- * The sender and receiver are not encoded. Pass them as `ends`, or this throws a TypeError.
+ * The sender and receiver are not encoded. Pass them as `ends`. A JavaScript caller that omits
+ * them must set `from` and `to` on the result.
  */
 export function decodeMessage(bytes: Uint8Array, ends: Ends): Message | null {
-  if (typeof ends?.from !== 'string' || typeof ends.to !== 'string')
-    throw new TypeError('decodeMessage requires { from, to }, because node IDs are not encoded')
   const reader = new Reader(bytes)
   const version = reader.u8()
   if (version === 0) throw new CodecError('a message has version 0')

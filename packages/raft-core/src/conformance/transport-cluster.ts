@@ -1,6 +1,7 @@
 /**
  * A three-node test cluster that records delivered messages, plus helpers that wait for delivery.
  */
+import { hasSender, MISSING_SENDER } from '../contracts/sender.ts'
 import type { Transport, TransportHandlers } from '../contracts/transport.ts'
 import type { Heartbeat, Message } from '../messages.ts'
 import type { NodeId, Peer } from '../types.ts'
@@ -31,6 +32,7 @@ export class Member<Kind extends Transport = Transport> {
   /** The sequence number of the last connectivity probe from each peer. */
   readonly lastProbes: Map<NodeId, number> = new Map()
   #probeCount = 0
+  #wasSenderMissing = false
   #node: () => TransportHandlers | undefined = () => undefined
   /** Handles the next incoming snapshot. */
   onSnapshot: OnSnapshot = (): Promise<void> =>
@@ -45,6 +47,7 @@ export class Member<Kind extends Transport = Transport> {
     return this.transport.start({
       ...optional,
       onMessage: (message) => {
+        if (!hasSender(message)) this.#wasSenderMissing = true
         // Connectivity probes are sent repeatedly, so record them separately from test messages.
         if (message.type === 'timeout-now' && message.term !== SAMPLE_TERM)
           this.lastProbes.set(message.from, message.term)
@@ -73,6 +76,7 @@ export class Member<Kind extends Transport = Transport> {
   async reaches(to: Member): Promise<void> {
     const number = ++to.#probeCount
     await eventually(`${this.id} can reach ${to.id}`, () => {
+      if (to.#wasSenderMissing) throw new Error(MISSING_SENDER)
       this.sendProbe(to.id, number)
       return (to.lastProbes.get(this.id) ?? 0) >= number
     })

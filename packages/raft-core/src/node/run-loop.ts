@@ -1,5 +1,6 @@
 import { bindContext } from '../async-context.ts'
 import type { ActivityListener } from '../contracts/group-context.ts'
+import { hasSender, MISSING_SENDER } from '../contracts/sender.ts'
 import type { StateMachine } from '../contracts/state-machine.ts'
 import type { AppendBatch, Storage } from '../contracts/storage.ts'
 import type { Transport } from '../contracts/transport.ts'
@@ -121,6 +122,7 @@ export class RunLoop<Result> {
   #storageBlocks = false
   #closed: Promise<void> | null = null
   #isPaused = false
+  #hasReportedMissingSender = false
   /** When the latest iteration began. Metrics reuse it, because reading the clock is not free. */
   #nowMs = 0
   /** Created on demand, to keep idle groups small. */
@@ -219,14 +221,28 @@ export class RunLoop<Result> {
     this.copier.releaseMemory()
   }
 
+  /** Returns whether the message has a sender, and warns about the first that has none. */
+  #checkSender(message: Message): boolean {
+    if (hasSender(message)) return true
+    if (!this.#hasReportedMissingSender) this.#warn(MISSING_SENDER)
+    this.#hasReportedMissingSender = true
+    return false
+  }
+
   /** `configured` lists the addresses to try if the stored addresses do not work. */
   async start(configured: readonly Peer[]): Promise<void> {
     await this.#transport.start({
       acceptsReordering: true,
-      onMessage: (message) => this.#inbox.receive(message),
+      onMessage: (message) => {
+        if (this.#checkSender(message)) this.#inbox.receive(message)
+      },
       // This handler runs outside the run loop, so it must be bound to the node's async context
       // separately.
-      onSnapshot: bindContext((message, open) => this.#snapshots.receive(message, open)),
+      onSnapshot: bindContext((message, open) =>
+        this.#checkSender(message)
+          ? this.#snapshots.receive(message, open)
+          : Promise.reject(new TypeError(MISSING_SENDER)),
+      ),
       onUnreachable: (peer) => this.#inbox.noteUnreachable(peer),
       onDown: (peer) => this.#inbox.noteDown(peer),
       onUp: (peer) => this.#inbox.noteUp(peer),

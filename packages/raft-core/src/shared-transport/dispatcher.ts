@@ -1,6 +1,7 @@
 /** Passes the incoming traffic and the peer events of a shared transport to its groups. */
 import { CodecError, Reader } from '../codec/bytes.ts'
 import { decodeMessage, type Ends, mayHaveCommands } from '../codec/messages.ts'
+import { hasSender, MISSING_SENDER } from '../contracts/sender.ts'
 import type { OpenSnapshot, TransportHandlers } from '../contracts/transport.ts'
 import { RaftError } from '../errors.ts'
 import type { InstallSnapshot, Message } from '../messages.ts'
@@ -79,6 +80,7 @@ export class Dispatcher implements TransportHandlers {
 
   readonly onMessage = (message: Message): void => {
     const { from } = message
+    if (!hasSender(message)) return this.#warnOnce(from, MISSING_SENDER)
     if (message.type !== 'propose' || message.groups === undefined)
       return this.#warnOnce(
         from,
@@ -99,6 +101,7 @@ export class Dispatcher implements TransportHandlers {
   }
 
   readonly onSnapshot = async (offer: InstallSnapshot, open: OpenSnapshot): Promise<void> => {
+    if (!hasSender(offer)) throw new TypeError(MISSING_SENDER)
     const [packet] = decodePackets(offer.groups ?? new Uint8Array())
     const message = packet && decodeMessage(packet.body, this.#endsOf(packet, offer.from))
     const group = packet && this.#receiverOf(packet)

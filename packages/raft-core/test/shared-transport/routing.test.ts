@@ -114,6 +114,17 @@ describe('incoming traffic', () => {
     expect((await start()).incoming().acceptsReordering).toBe(true)
   })
 
+  test('an envelope without a sender is dropped with a warning, and such a snapshot is rejected', async () => {
+    const { incoming, messages, warnings } = await start()
+    const groups = encodePacket(Kind.message, 'room', append(FROM_B)).slice()
+    incoming().onMessage(envelope(undefined as never, 'a', groups, true))
+    expect([messages, warnings]).toEqual([[], [expect.stringContaining('without a sender')]])
+    const receiving = incoming().onSnapshot({ to: 'a', groups } as never, () =>
+      expect.unreachable(),
+    )
+    await expect(receiving).rejects.toThrow('without a sender')
+  })
+
   test('a peer without groups causes one warning', async () => {
     const { incoming, warnings } = await start()
     for (const from of ['b', 'b', 'c'])
