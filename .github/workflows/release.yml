@@ -14,7 +14,7 @@ jobs:
     timeout-minutes: 45
     permissions:
       contents: write # for the branches, the tag and the release
-      id-token: write # for npm's provenance
+      id-token: write # for npm's provenance and trusted publishing
     env:
       HAS_NPM_TOKEN: ${{ secrets.NPM_TOKEN != '' }}
     steps:
@@ -49,13 +49,16 @@ jobs:
           npx -y pnpm@12 release
           npx -y pnpm@12 archives
 
+      # For each package, npm 11.5.1 and later try trusted publishing first, and then the token.
       - name: Publish to npm
-        if: env.HAS_NPM_TOKEN == 'true'
+        if: env.HAS_NPM_TOKEN == 'true' || vars.NPM_TRUSTED_PUBLISHING == 'true'
         env:
           NPM_TOKEN: ${{ secrets.NPM_TOKEN }}
         run: |
-          registry=$(npm config get registry)
-          npm config set "${registry#https:}:_authToken" "$NPM_TOKEN"
+          if [ -n "$NPM_TOKEN" ]; then
+            registry=$(npm config get registry)
+            npm config set "${registry#https:}:_authToken" "$NPM_TOKEN"
+          fi
           for archive in archives/*.tgz; do
             name=$(tar -xOf "$archive" package/package.json | jq -r .name)
             # An earlier run may have published some of the packages before it failed.
