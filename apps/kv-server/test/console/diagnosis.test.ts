@@ -76,6 +76,7 @@ test.each<[string, string, ClusterFacts]>([
     { ...well, elections: [1, 2, 3, 4, 5, 1e7].map((ageMs) => ({ ageMs })) },
   ],
   ['warning', 'm1 3.6.0, m2 3.5.0', cluster({}, { version: '3.5.0' })],
+  ['warning', 'm1 0.1.0, m2 0.10.0', cluster({ version: '0.1.0' }, { version: '0.10.0' })],
 ])('reports severity "%s" with the message "%s"', (severity, text, facts) => {
   expect(diagnose(facts)).toMatchObject([{ severity, text: expect.stringContaining(text) }])
 })

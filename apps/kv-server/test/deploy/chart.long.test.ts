@@ -177,6 +177,16 @@ test.runIf(isInstalled('helm'))(
   },
 )
 
+test
+  .runIf(isInstalled('helm'))
+  .each(['initialSnapshot.claim=old,auth.rootPasswordSecret=root', 'forceNewCluster=coracle-1'])(
+  'with %s, the chart does not mistake an image of 0.10 for 0.1',
+  (settings) => {
+    for (const tag of ['0.10.0', 'v0.10', '1.0.0'])
+      expect(render([settings, `image.tag=${tag}`])).toContain('ETCD_AUTO_JOIN')
+  },
+)
+
 function renderKind(kind: string, ...settings: string[]) {
   return parseAllDocuments(render(settings))
     .find((each) => each.get('kind') === kind)!
