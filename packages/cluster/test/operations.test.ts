@@ -179,6 +179,20 @@ test('rejects a backup that is corrupt, is truncated or has trailing bytes', asy
     await expect(readBackup(bytes, { async restore() {} })).rejects.toThrow(RangeError)
 })
 
+test('stalled backups of replaced snapshots are not cancelled', async () => {
+  const member = await start({})
+  const streams = Array.from({ length: 3 }, () => member.backup()[Symbol.asyncIterator]())
+  for (const stream of streams) {
+    await stream.next()
+    await member.node.propose(COMMAND)
+  }
+  await member.node.snapshot()
+  const clock = virtualTime()
+  const endMs = clock.now() + 2_000
+  await until(() => clock.now() > endMs)
+  for (const stream of streams) expect((await stream.next()).done).toBe(false)
+})
+
 test('a backup stream fails if the member closes', async () => {
   const member = await startInRealTime({ location: await directory() })
   const chunks = member.backup()[Symbol.asyncIterator]()

@@ -15,6 +15,7 @@ export function streamBackup(
     yield* node.backup({
       ...options,
       signal: scope.signal,
+      mayStall: true,
       encode(position, chunks) {
         const { clusterId = 0 } = presence.sender
         return encodeBackup({ name: settings.name, clusterId, ...position }, chunks)

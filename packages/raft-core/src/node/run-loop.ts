@@ -193,7 +193,7 @@ export class RunLoop<Result> {
         seekLeader: () => scheduler.enqueue(() => raft.seekLeader()),
         stopTimers: () => this.#setPaused(true),
         startTimers: () => this.#setPaused(false),
-        backup: (waiting) => this.backup(waiting),
+        backup: (waiting) => this.backup({ ...waiting, mayStall: true }),
         close: () => this.close({ handOver: false }),
         stop: (cause) => this.lifetime.end({ cause }),
       }) ?? null

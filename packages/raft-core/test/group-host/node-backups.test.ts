@@ -61,10 +61,19 @@ test('an aborted backup releases its group, even if its reader never returns', a
 
 test('an idle group cancels a stalled backup of a replaced snapshot', async () => {
   const { host, node } = await startUnloadingRoom()
-  const rest = await begin(host.backup('room'))
+  const rest = await begin(node.backup())
   await node.propose(text('second'))
   await node.snapshot()
   await pass(620_000)
   expect(host.status().unloaded).toBe(1)
   await expect(bytesOf(rest)).rejects.toThrow('was not read')
+})
+
+test('host.backup waits for a stalled reader of a replaced snapshot', async () => {
+  const { host, node } = await startUnloadingRoom()
+  const rest = await begin(host.backup('room'))
+  await node.propose(text('second'))
+  await node.snapshot()
+  await pass(620_000)
+  expect(read(await bytesOf(rest))).toContain('["first"]')
 })
