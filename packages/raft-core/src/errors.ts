@@ -10,7 +10,7 @@ import type { NodeId } from './types.ts'
  * | `PROPOSAL_DROPPED` | no | retry later |
  * | `PROPOSAL_TOO_LARGE` | no | send a smaller command |
  * | `MEMBERSHIP_CHANGE_PENDING` | no | retry after the current membership change completes |
- * | `MEMBERSHIP_CHANGE_REFUSED` | no, except for a host's `delete` | the change is invalid; see the message |
+ * | `MEMBERSHIP_CHANGE_REFUSED` | no | the change is invalid; see the message |
  * | `OUTCOME_UNKNOWN` | unknown | retry only if the command is idempotent |
  * | `UNAVAILABLE` | n/a | there is no quorum, or a limit was reached; retry later |
  * | `COMPACTED` | n/a | the log no longer contains the requested entries |

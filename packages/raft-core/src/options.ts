@@ -77,8 +77,9 @@ export interface ProtocolOptions {
   readonly minBatchBytes: number
   /**
    * Limits the total size of the leader's pending entries, in bytes. An entry is pending until it
-   * is both committed and on the leader's disk. At the limit, new proposals are rejected. If
-   * nothing is pending, a proposal larger than the limit is accepted. Default 64 MiB.
+   * is both committed and on the leader's disk. At the limit, the leader appends no further
+   * proposals, and they wait in the proposing node's queue. If nothing is pending, a proposal larger
+   * than the limit is accepted. Default 64 MiB.
    */
   readonly maxUncommittedBytes: number
   /**
