@@ -12,7 +12,7 @@ export interface HostContext<Group extends HostedGroup> {
   readonly id: NodeId
   readonly options: Pick<
     GroupHostOptions<Group>,
-    'start' | 'deleteState' | 'unloadAfterMs' | 'maxLoadedGroups'
+    'start' | 'deleteState' | 'unloadAfterMs' | 'maxLoadedGroups' | 'allowRollback'
   >
   readonly network: Pick<SharedTransport, 'nodeOptions'>
   readonly shared: SharedState
@@ -23,8 +23,6 @@ export interface HostContext<Group extends HostedGroup> {
   /** Aborted when the host stops. */
   readonly signal: AbortSignal
   readonly warn: Warn
-  /** True during a restore with `allowRollback`, when the directory may lack replicas that have voted. */
-  readonly isRestoring: boolean
   /** The processes that have not connected since a start with `allowRollback`. */
   readonly awaitedPeers: () => readonly NodeId[]
   /** Undefined unless the host unloads replicas. Records with another value do not count as unloaded. */

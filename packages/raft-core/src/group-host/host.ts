@@ -16,15 +16,12 @@ import { type Calls, Requests } from './peers/requests.ts'
 import { checkProcess, RollbackCheck, rollbackError } from './peers/rollback-check.ts'
 import { Replicas } from './replicas/replicas.ts'
 import { Unloading } from './replicas/unloading.ts'
-import { needsRebuild } from './rules/records.ts'
 
 /** The interval at which the host looks for replicas without a leader, and saves its peers' write counts. */
 const CHECK_MS = 1_000
-/** A restore ends after this many checks in which all peers were up, and no group needed a rebuild. */
-const RESTORE_CHECKS = 60
 
 const REBUILDS = 'allowRollback is set, so this start rebuilds every replica'
-const REBUILDS_ALWAYS = `${REBUILDS}: remove it once status().rollback.awaitedPeers is empty, or use a label, which acts only once`
+const REBUILDS_ALWAYS = `${REBUILDS}: remove it once all processes are ready for a rolling restart, or use a label, which acts only once`
 
 interface Setup {
   readonly warn: Warn
@@ -64,7 +61,6 @@ export class Host<Group extends HostedGroup> implements HostContext<Group> {
   #self: Peer
   #isPrepared = false
   #isStarted = false
-  #quietChecks = 0
   #saving: Promise<unknown> | null = null
   #closing: Promise<void> | null = null
 
@@ -200,22 +196,13 @@ export class Host<Group extends HostedGroup> implements HostContext<Group> {
 
   #check(): void {
     if (!this.#isStarted) return
-    if (this.isRestoring) this.#checkRestore()
+    if (this.isRestoring && this.awaitedPeers().length === 0) this.#rollbacks.endRestore()
     for (const each of [this.#maintenance, this.positions, this.unloading]) each.check()
     if (this.#rollbacks.isChanged)
       this.#saving ??= this.#rollbacks.save().then(
         () => (this.#saving = null),
         (error: Error) => this.#stop(error),
       )
-  }
-
-  /** Only the other members know of a replica that the copy lacks, and they report it at a limited rate. */
-  #checkRestore(): void {
-    const isWaiting =
-      this.awaitedPeers().length > 0 || this.#peers.some(({ id }) => this.isLost(id))
-    const isRebuilding = [...this.replicas.values()].some(({ record }) => needsRebuild(record))
-    this.#quietChecks = isWaiting || isRebuilding ? 0 : this.#quietChecks + 1
-    if (this.#quietChecks >= RESTORE_CHECKS) this.#rollbacks.endRestore()
   }
 
   #onError(name: string, error: unknown): void {

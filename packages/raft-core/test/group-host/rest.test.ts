@@ -173,6 +173,22 @@ describe('a label in allowRollback', () => {
     expect(await hosts.voters('c', 'room')).toBe('a,b,c~1')
   })
 
+  test('keeps a forgotten voter from voting, however late its group starts', async () => {
+    const { hosts, loads, launch, isReady } = await startGroups(['room'])
+    await hosts.stop('b')
+    await hosts.write('a', 'room', 'second')
+    await pass(5_000)
+    await hosts.stop('c')
+    hosts.directories.delete('c')
+    loads.delayMs = (id) => ({ a: 90_000, b: 70_000 })[id] ?? 0
+    await launch('b')
+    await launch('c', { allowRollback: 'first' })
+    await pass(90_000)
+    loads.delayMs = () => 0
+    await until(isReady)
+    expect(await hosts.read('b', 'room')).toEqual(['first', 'second'])
+  })
+
   test('does not hide a later rollback', async () => {
     const { hosts, launch, isReady } = await startGroups(['room'], {})
     const options = { allowRollback: 'first' }

@@ -26,7 +26,7 @@ interface ProcessRecord {
   readonly unloadEpoch?: number | undefined
   /** The latest labels that `allowRollback` has had, oldest first. */
   readonly labels?: readonly string[]
-  /** Set until the restore with the last label is complete: the peers whose counts it has checked. */
+  /** The peers whose counts were checked since the last label was new, until that is all of them. */
   readonly restoredWith?: readonly NodeId[] | undefined
 }
 
@@ -114,8 +114,7 @@ export class RollbackCheck {
     const ours: WriteCount = [reader.u64(), reader.u64()]
     const checkedRun = reader.u64()
     if (!this.#reaches(ours) && String(this.#accepted.get(peer)) !== String(ours)) {
-      if (this.isRestoring && (this.isOldCopy || !this.#settled.has(peer)))
-        this.#accepted.set(peer, ours)
+      if (this.isOldCopy || !this.isSettled(peer)) this.#accepted.set(peer, ours)
       else this.noteRollback(`${JSON.stringify(peer)} has seen writes that it lacks`)
     }
     this.isChanged ||= this.isRestoring && !this.#settled.has(peer)

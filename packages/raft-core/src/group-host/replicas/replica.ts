@@ -397,7 +397,7 @@ export class Replica<Group extends HostedGroup> {
 
   #handleStop(cause: Error | null): void {
     const { name, id } = this
-    if (cause instanceof LostLogError && this.#context.isRestoring) {
+    if (cause instanceof LostLogError && this.#context.options.allowRollback) {
       const saving = this.change(async () => {
         if (this.isLive && this.id === id) await this.update({ isRolledBack: true })
       })

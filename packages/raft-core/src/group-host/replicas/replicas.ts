@@ -310,7 +310,7 @@ export class Replicas<Group extends HostedGroup> {
   }
 
   async #joinIfListed(replica: Replica<Group>, report: Report): Promise<boolean> {
-    const { id, isRestoring, awaitedPeers } = this.#context
+    const { id, options, awaitedPeers } = this.#context
     const { record, isLive, view } = replica
     const generation = listedGeneration(id, record, report)
     const identity = liveView(report)
@@ -329,7 +329,8 @@ export class Replicas<Group extends HostedGroup> {
       isFounder &&
       report.claims !== undefined &&
       !identity.voters.some((voter) => awaitedPeers().includes(processOf(voter)))
-    // A new member starts as a learner, so an old copy may have forgotten a voter's replica.
+    // A new member starts as a learner, so an old copy may have forgotten a voter's replica. This applies
+    // for as long as a label is set, because the other members may take any time to report it.
     const wasVoter = !isBeingCreated && identity.voters.includes(formatReplicaId(id, generation))
     const fields = {
       generation,
@@ -337,7 +338,7 @@ export class Replicas<Group extends HostedGroup> {
       identity,
       founders: isFounder ? peers : undefined,
       joinedTerm: identity.term,
-      isRolledBack: (isRestoring && wasVoter) || undefined,
+      isRolledBack: (options.allowRollback && wasVoter) || undefined,
       predatesHost: report.predatesHost,
     } as const
     await replica.create(fields, [report])
@@ -385,7 +386,7 @@ export class Replicas<Group extends HostedGroup> {
 
   /** Handles a Raft message for a replica that is not running, or has not admitted it. */
   noteContact({ name, from, generation, mayCreate, hadEntries }: Contact): void {
-    const { spawn, onRollback, isRestoring } = this.#context
+    const { spawn, onRollback, options } = this.#context
     const replica = this.get(name)
     const record = this.#recordOf(name)
     if (replica?.isLive && generation === record.generation) {
@@ -393,7 +394,7 @@ export class Replicas<Group extends HostedGroup> {
       return
     }
     if (replica?.isChanging) return
-    if (hadEntries && generation > record.generation && !isRestoring)
+    if (hadEntries && generation > record.generation && !options.allowRollback)
       onRollback(inGroup(name, 'its leader has replicated entries to it, but it has no replica'))
     else if (!isWithoutHost(this.#context.shared, from)) spawn(name, this.exchange(name, from))
     // Without a host, the sender cannot check this directory, so its message must rule out earlier votes.
