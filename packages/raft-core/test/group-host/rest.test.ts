@@ -105,6 +105,16 @@ describe('the status names an unloaded group', () => {
     expect(hosts.at('a').status()).toMatchObject({ unloaded: 1, leaderless: ['room'] })
   })
 
+  test('only until its members return, although a former member differs', async () => {
+    const { hosts, launch } = await startGroups(['room'])
+    await hosts.at('a').move('room', { from: 'c' })
+    await pass(10_000)
+    await hosts.stop('bc')
+    for (const id of 'cb') await pass(5_000).then(() => launch(id))
+    await pass(5_000)
+    expect(hosts.at('a').status().degradedGroups).toEqual([])
+  })
+
   test('until its failing member has caught up', async () => {
     const { hosts, launch, expectRest, isReady } = await startGroups(['room'])
     await hosts.stop('c')

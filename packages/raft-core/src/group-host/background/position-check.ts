@@ -117,11 +117,13 @@ export class PositionCheck<Group extends HostedGroup> {
     if (theirs === null) return false
     const { outdated } = this.#replicas
     for (const [at, [name, { placement, position }]] of own.entries()) {
-      const isUninvolved = theirs[at] === null && !placement.processes.includes(process)
-      if (theirs[at] === true || isUninvolved) continue
-      if (theirs[at] !== position || placement.example.needsLeader)
-        this.#replicas.updateSoon(name, process)
-      else if (outdated.get(name) === process) outdated.delete(name)
+      const isMember = placement.processes.includes(process)
+      if (theirs[at] === true || (theirs[at] === null && !isMember)) continue
+      if (theirs[at] !== position || placement.example.needsLeader) {
+        // Only a member is certain to be compared again, which clears the entry.
+        if (isMember && this.#replicas.has(name)) outdated.set(name, process)
+        this.#replicas.updateSoon(name)
+      } else if (outdated.get(name) === process) outdated.delete(name)
     }
     return true
   }

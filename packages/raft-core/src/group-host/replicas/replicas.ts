@@ -145,13 +145,12 @@ export class Replicas<Group extends HostedGroup> {
   }
 
   /**
-   * Loads a replica that differs from the one on `process`, unless it could not elect a leader. The poll
+   * Loads a replica that differs from another one, unless it could not elect a leader. The poll
    * finds a deletion or a removal.
    */
-  updateSoon(name: string, process: NodeId): void {
+  updateSoon(name: string): void {
     const { shared, spawn, isLost } = this.#context
     const view = this.#unloadedRecord(name)?.identity
-    if (this.has(name)) this.outdated.set(name, process)
     if (view === undefined) return
     const update = (): void => {
       const isPassive = !isQuorum(view, (voter) => !isLost(processOf(voter)))
