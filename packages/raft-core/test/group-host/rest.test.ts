@@ -141,6 +141,16 @@ describe('a rebuild', () => {
     expect(await hosts.voters('c', 'room')).toBe('a,b~1,c~1')
   })
 
+  test('does not add a member again that the application has removed', async () => {
+    const { hosts, launch } = await startGroups(['room'], {})
+    await hosts.stop('c')
+    await launch('c', { allowRollback: 'first', start: () => Promise.reject(new Error('broken')) })
+    await pass(5_000)
+    await hosts.at('a').move('room', { from: 'c' })
+    await pass(20_000)
+    expect([hosts.storing('room'), hosts.at('c').status().rollback]).toEqual(['ab', undefined])
+  })
+
   test('restores a member that was removed just before the next rollback', async () => {
     const { hosts, launch, isReady } = await startGroups(['room'], {})
     await hosts.stop('a')

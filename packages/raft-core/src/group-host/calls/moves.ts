@@ -26,7 +26,8 @@ const RETRY_MS = 200
 const MAX_MOVES = 1_000
 
 const NO_GROUP = 'no process has this group'
-/** Leaders of all releases send this text. */
+/** Leaders of all releases send these texts. */
+const REMOVED = 'the move was cancelled, because the replica on'
 const SUPERSEDED = 'the move was cancelled by a later one'
 
 interface Wanted {
@@ -191,10 +192,7 @@ export class Moves<Group extends HostedGroup> {
         : node.replaceMember({ old: old.id, replacement }, { signal }))
     } catch (error) {
       if (!node.status().membership.removed.some(({ id }) => id === replacement.id)) throw error
-      throw new RaftError(
-        'MEMBERSHIP_CHANGE_REFUSED',
-        `the move was cancelled, because the replica on ${to} was removed`,
-      )
+      throw new RaftError('MEMBERSHIP_CHANGE_REFUSED', `${REMOVED} ${to} was removed`)
     }
   }
 
@@ -254,7 +252,7 @@ export class Moves<Group extends HostedGroup> {
 
 /** Whether a move was rejected because its group has ended, or the application has chosen other members. */
 export function isObsolete({ message }: RaftError): boolean {
-  return message.startsWith(NO_GROUP) || message === SUPERSEDED
+  return [NO_GROUP, REMOVED, SUPERSEDED].some((text) => message.startsWith(text))
 }
 
 function refuse(why: string): never {
