@@ -72,6 +72,12 @@ describe('a host', () => {
     expect(hosts.storing('room')).toBe('')
   })
 
+  test('rejects a describe that it interrupts with STOPPED', async () => {
+    const host = await new Hosts(['a', 'b']).start('a')
+    const [outcome] = await Promise.allSettled([host.describe('room'), host.close()])
+    expect(outcome).toMatchObject({ reason: { code: 'STOPPED' } })
+  })
+
   test('closes all of many groups before it resolves', async () => {
     let closed = 0
     const hosts = await Hosts.start('a', {

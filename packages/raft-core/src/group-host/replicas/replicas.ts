@@ -235,6 +235,8 @@ export class Replicas<Group extends HostedGroup> {
     const { isPassive } = options
     const own = { ...this.reportOn(name), isPassive }
     const report = await this.#requests.call(process, 'exchange', [name, own], options)
+    // Stopping ends the call, which must not look like an unresponsive process.
+    this.#context.signal.throwIfAborted()
     if (report !== null) await this.accept(name, { ...report, isPassive })
     return report
   }
