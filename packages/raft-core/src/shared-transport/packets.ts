@@ -37,6 +37,8 @@ export const Kind = {
   wanted: 13,
   /** A paused follower tells its leader that it is being unloaded. */
   unloaded: 14,
+  /** A paused leader tells its followers that it is waiting for a member to load. */
+  waiting: 15,
 } as const
 export type Kind = (typeof Kind)[keyof typeof Kind]
 

@@ -179,6 +179,7 @@ export class Pausing implements ActivityListener {
     else if (kind === Kind.pause)
       this.#answerLeader({ route, body: body.slice(), losses: route.link.monitor.losses })
     else if (kind === Kind.paused) this.#countFollower(route, body)
+    else if (kind === Kind.waiting && this.isPaused) this.#settle({ isLeaderWaiting: true })
     else if (kind === Kind.unloaded && this.isPaused) {
       this.#hasUnloadedFollower = true
       this.#startTimer()
@@ -357,12 +358,17 @@ export class Pausing implements ActivityListener {
   }
 
   /** Applies rule 5. */
-  #settle(): void {
-    const { name, pacer, environment, send } = this.#parts
+  #settle({ isLeaderWaiting = false } = {}): void {
+    const { name, member, routes, pacer, environment, send } = this.#parts
+    this.#stopWaiting?.()
     this.#stopWaiting = null
-    if (this.#agreements.loading().length === 0 || !pacer.noteWaiting(name))
-      return pacer.release(name)
-    this.#stopWaiting = runAfter(environment, RENEWAL_MS, () => {
+    const mustWait = isLeaderWaiting || this.#agreements.loading().length > 0
+    if (!mustWait || !pacer.noteWaiting(name)) return pacer.release(name)
+    // A follower knows only of the loads at its own start, so three could load each other in turn.
+    if (member.raft.leader === member.raft.id && member.raft.peers.length >= 3)
+      for (const route of routes.values())
+        if (this.#agreements.holds(route.id)) send(route, Kind.waiting)
+    this.#stopWaiting = runAfter(environment, isLeaderWaiting ? 2 * RENEWAL_MS : RENEWAL_MS, () => {
       for (const route of this.#agreements.loading()) send(route, Kind.hello)
       this.#settle()
     })

@@ -9,9 +9,9 @@ type Options = Partial<GroupHostOptions<Room>>
 const ABC = ['a', 'b', 'c']
 const UNLOAD = { unloadAfterMs: 1_000 }
 
-/** Starts three hosts with one write in each group. `loads` counts and delays the later starts. */
-async function startGroups(names: readonly string[], options: Options = UNLOAD) {
-  const hosts = new Hosts(ABC)
+/** Starts hosts with one write in each group. `loads` counts and delays the later starts. */
+async function startGroups(names: readonly string[], options: Options = UNLOAD, ids = ABC) {
+  const hosts = new Hosts(ids)
   const loads = { count: 0, delayMs: (_id: string): number => 0 }
   const launch = (id: string, more?: Options) =>
     hosts.start(id, {
@@ -29,15 +29,15 @@ async function startGroups(names: readonly string[], options: Options = UNLOAD) 
     expect(loads.count).toBe(count)
   }
   const isReady = (): boolean =>
-    ABC.every((id) => {
+    ids.every((id) => {
       const { peers, starting, leaderless, degraded } = hosts.at(id).status()
       return (
         starting + leaderless.length + degraded === 0 && peers.every(({ state }) => state === 'up')
       )
     })
-  for (const id of ABC) await launch(id)
+  for (const id of ids) await launch(id)
   for (const name of names) {
-    await hosts.at('a').create(name, ABC)
+    await hosts.at('a').create(name, ids)
     await hosts.write('a', name, 'first')
   }
   await pass(10_000)
@@ -64,6 +64,24 @@ describe('the members stop loading each other', () => {
     const { hosts, expectRest } = await startGroups(['room'])
     using _ = await hosts.at(id).hold('room')
     await pass(10_000)
+    await expectRest()
+  })
+
+  test('if three followers are unloaded at different times', async () => {
+    const ids = [...ABC, 'd']
+    const { hosts, loads, expectRest } = await startGroups(['room'], UNLOAD, ids)
+    const holds = await Promise.all(ids.map(async (id) => (await hosts.at(id).hold('room'))!))
+    await pass(30_000)
+    const leader = holds.find(({ group }) => group.node.status().role === 'leader')!
+    const [first, second, third] = holds.filter((hold) => hold !== leader)
+    loads.delayMs = () => 6_000
+    first!.release()
+    await pass(3_000)
+    await hosts.write(leader.group.node.id, 'room', 'second')
+    second!.release()
+    await pass(6_500)
+    third!.release()
+    await pass(20_000)
     await expectRest()
   })
 
