@@ -11,6 +11,8 @@ const MAX_ACTIVE = 150
 const MAX_ACTIVE_MS = 5_000
 /** The limit on waiting groups, as a multiple of the active ones. It bounds the cost of a start that hangs. */
 const WAITING_FACTOR = 4
+/** Groups that have waited this long get only half of that limit, so that they cannot exclude the others. */
+const LONG_WAIT_MS = 30_000
 
 /**
  * Starts and wakes groups at a limited rate, because thousands at once would overload the process, and
@@ -26,7 +28,7 @@ export class Pacer {
   readonly #background = new Map<string, () => void>()
   /** When the task of each active group ran, oldest first. */
   readonly #active = new Map<string, number>()
-  /** When each waiting group began to wait. */
+  /** When each waiting group began to wait, oldest first. */
   readonly #waiting = new Map<string, number>()
   #tasksLeft = TASKS_PER_STEP
   #backgroundLeft = TASKS_PER_STEP
@@ -69,8 +71,12 @@ export class Pacer {
   /** Returns false if too many groups are waiting. */
   noteWaiting(group: string): boolean {
     this.#active.delete(group)
-    if (!this.#waiting.has(group) && this.#waiting.size < WAITING_FACTOR * this.#maxActive)
-      this.#waiting.set(group, this.#environment.now())
+    const nowMs = this.#environment.now()
+    const limit = WAITING_FACTOR * this.#maxActive
+    const sinceMs = this.#waiting.get(group)
+    const isLong = sinceMs !== undefined && nowMs - sinceMs >= LONG_WAIT_MS
+    if (sinceMs === undefined && this.#waiting.size < limit) this.#waiting.set(group, nowMs)
+    if (isLong && [...this.#waiting.keys()].indexOf(group) >= limit / 2) this.#waiting.delete(group)
     return this.#waiting.has(group)
   }
 

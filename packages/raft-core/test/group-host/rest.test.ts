@@ -12,12 +12,12 @@ const UNLOAD = { unloadAfterMs: 1_000 }
 /** Starts hosts with one write in each group. `loads` counts and delays the later starts. */
 async function startGroups(names: readonly string[], options: Options = UNLOAD, ids = ABC) {
   const hosts = new Hosts(ids)
-  const loads = { count: 0, delayMs: (_id: string): number => 0 }
+  const loads = { count: 0, delayMs: (_id: string, _name: string): number => 0 }
   const launch = (id: string, more?: Options) =>
     hosts.start(id, {
       async start(given, name) {
         loads.count += 1
-        await pass(loads.delayMs(id))
+        await pass(loads.delayMs(id, name))
         return await startRoom(given, name)
       },
       ...options,
@@ -83,6 +83,24 @@ describe('the members stop loading each other', () => {
     third!.release()
     await pass(20_000)
     await expectRest()
+  })
+
+  test('although other groups wait for starts that hang', async () => {
+    const names = ['1', '2', '3', '4', '5', '6']
+    const { hosts, loads } = await startGroups(names, { ...UNLOAD, maxLoadedGroups: 1 })
+    await hosts.at('a').create('healthy', ['a', 'b'])
+    loads.delayMs = (id) => (id === 'c' ? 120_000 : 0)
+    for (const name of names) await hosts.write('a', name, 'second')
+    await pass(40_000)
+    let count = 0
+    loads.delayMs = (_, name) => {
+      if (name !== 'healthy') return 0
+      count += 1
+      return 3_000
+    }
+    await hosts.at('a').get('healthy')
+    await pass(20_000)
+    expect(count).toBe(2)
   })
 
   test('after a process has missed writes, which it has once the hosts are ready', async () => {
