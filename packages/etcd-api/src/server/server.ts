@@ -165,7 +165,7 @@ export async function serveEtcd(options: EtcdServerOptions): Promise<RunningEtcd
   checkAccessOptions(options)
   checkOptional(options, { jsonGateway: 'boolean' })
   const services = memberServices(options)
-  const { endpoints } = services
+  const { endpoints, metricsPortEndpoints } = services
   const resolved = resolveOptions(options)
   const { environment } = resolved
   const scheduler = taskScheduler(environment)
@@ -174,7 +174,12 @@ export async function serveEtcd(options: EtcdServerOptions): Promise<RunningEtcd
   // The host whitelist does not apply to the metrics port, because health probes and scrapers may
   // use any of the member's addresses.
   const { corsOrigins = [], browserHosts = ['*'] } = options
-  const endpointsOnly = httpServer({ corsOrigins, browserHosts, gateway: null, endpoints })
+  const endpointsOnly = httpServer({
+    corsOrigins,
+    browserHosts,
+    gateway: null,
+    endpoints: metricsPortEndpoints,
+  })
   const limits = grpcLimits(options, resolved)
   const servers: GrpcServer[] = []
   const ended = new AbortController()

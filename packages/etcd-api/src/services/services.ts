@@ -20,7 +20,7 @@ import { healthService } from './grpc/health-service.ts'
 import { reflectionService } from './grpc/reflection-service.ts'
 import { debugVarsEndpoint } from './endpoints/debug-vars.ts'
 import type { Endpoint } from './endpoints/endpoint.ts'
-import { healthEndpoints } from './endpoints/health.ts'
+import { healthEndpoints, metricsPortHealth } from './endpoints/health.ts'
 import { metricsEndpoint } from './endpoints/metrics.ts'
 import { versionEndpoint } from './endpoints/version.ts'
 import { inspectionService } from './inspection/inspection-service.ts'
@@ -82,6 +82,7 @@ export function createEtcdServices(options: EtcdServicesOptions): EtcdServices &
 export interface MemberServices extends EtcdServices, Closable {
   readonly checkCaller: RequestLogs['checkCaller']
   readonly localMember: LocalMember
+  readonly metricsPortEndpoints: EtcdServices['endpoints']
   /** Resolves when gRPC clients may use this member. */
   readonly ready: Promise<void>
   endInitialSync(): void
@@ -152,8 +153,9 @@ export function memberServices(options: EtcdServicesOptions): MemberServices {
     internal.set(path, rpc)
     rpcs.set(path, timed(counted.count(inspection.record(logs.observe(rpc)))))
   }
+  const healthCounts = healthMetrics(registry)
   const endpoints = new Map<string, Endpoint>([
-    ...healthEndpoints(context, readiness, healthMetrics(registry)),
+    ...healthEndpoints(context, readiness, healthCounts),
     ['/version', versionEndpoint()],
     ['/debug/vars', debugVarsEndpoint(options.node)],
     ['/metrics', metricsEndpoint(metrics)],
@@ -174,6 +176,10 @@ export function memberServices(options: EtcdServicesOptions): MemberServices {
   return {
     rpcs,
     endpoints,
+    metricsPortEndpoints: new Map(endpoints).set(
+      '/health',
+      metricsPortHealth(context, readiness, healthCounts),
+    ),
     traffic: counted.traffic,
     answerForwarded: (path, request) => calls.answer(path, request),
     raiseAlarm: (type, about) => raiseAlarm(context, type, about),

@@ -18,8 +18,10 @@ const diskHealth: Check = async ({ options: { stateMachine } }) => {
     : `${fault.kind} fault${fault.file === null ? '' : ` in ${fault.file}`}`
 }
 
+type Startup = Pick<Readiness, 'isReady'>
+
 /** Returns the reason why the member does not serve clients yet, or null if it is ready. */
-function describeStartup({ initialSync }: ServiceContext, { isReady }: Readiness): string | null {
+function describeStartup({ initialSync }: ServiceContext, { isReady }: Startup): string | null {
   if (isReady) return null
   return initialSync.isDone
     ? 'this member is a learner that awaits promotion'
@@ -85,6 +87,23 @@ export function healthEndpoints(
   return endpoints
 }
 
+/**
+ * Returns `/health` for the metrics port. There, `?serializable=true` is a common liveness probe, so
+ * it passes on a starting member, as in etcd. On the client port, load balancers use it for routing.
+ */
+export function metricsPortHealth(
+  context: ServiceContext,
+  readiness: Readiness,
+  counts: HealthCounts,
+): Endpoint {
+  return (request) =>
+    overall(context, isSerializable(request.query) ? { isReady: true } : readiness, counts, request)
+}
+
+function isSerializable(query: URLSearchParams): boolean {
+  return query.get('serializable') === 'true'
+}
+
 function countedCheck(check: Check, count: (isHealthy: boolean) => void): Check {
   return async (context, call) => {
     const problem = await check(context, call)
@@ -98,7 +117,7 @@ type EndpointRequest = Parameters<Endpoint>[0]
 /** Handles `/health`. If a check fails, the JSON response gives the first failure as `reason`. */
 async function overall(
   context: ServiceContext,
-  readiness: Readiness,
+  readiness: Startup,
   counts: HealthCounts,
   { query, call }: EndpointRequest,
 ): Promise<EndpointResponse> {
@@ -110,7 +129,7 @@ async function overall(
 
 async function findFault(
   context: ServiceContext,
-  readiness: Readiness,
+  readiness: Startup,
   query: URLSearchParams,
   call: Call,
 ): Promise<string> {
@@ -119,7 +138,7 @@ async function findFault(
   if (alarm !== undefined) return `ALARM ${alarm}`
   const fault = await diskHealth(context, call)
   if (fault !== null) return `DISK ERROR:${fault}`
-  const needsQuorum = query.get('serializable') !== 'true'
+  const needsQuorum = !isSerializable(query)
   if (needsQuorum && context.leadership.leader === null) return 'RAFT NO LEADER'
   const problem =
     (needsQuorum ? await linearizableRead(context, call) : null) ??

@@ -165,6 +165,17 @@ describe('a member that has not caught up', () => {
     expect(await get()).toBe(200)
   })
 
+  test.each([
+    ['/health?serializable=true', 200],
+    ['/health', 503],
+    ['/readyz/serializable_read', 503],
+  ])('responds to %s on the metrics port with %d', async (path, status) => {
+    const { server } = await restarted({ listenMetrics: ['127.0.0.1:0'] })
+    const response = await fetch(`http://${server.metricsAddresses[0]}${path}`)
+    await response.text()
+    expect(response.status).toBe(status)
+  })
+
   test('authorizes a snapshot only after it has caught up', async () => {
     const member = await restarted()
     const outcome = outcomeOf(member.client.stream('Maintenance/Snapshot'))
