@@ -61,7 +61,7 @@ export interface GrpcServerOptions {
   /**
    * Until this promise resolves, the server does not complete the HTTP/2 handshake, so gRPC clients
    * use their other servers. A client that sends a request without waiting for the handshake is
-   * served. A connection is closed after waiting for 5 s, or if it is the oldest of more than 1,000.
+   * served. A connection is closed after waiting for 21 s, or if it is the oldest of more than 1,000.
    * If the promise rejects, the server closes. Default: the server is ready immediately.
    */
   readonly ready?: Promise<unknown>

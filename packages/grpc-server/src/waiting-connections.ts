@@ -10,9 +10,10 @@ import { FRAME_HEADER_BYTES, FrameType } from './http2/frames.ts'
 const MAX_CONNECTIONS = 1_000
 /**
  * Some clients, such as npm's etcd3, queue calls on a connection without a deadline, and try another
- * server only when it closes.
+ * server only when it closes. The wait exceeds grpc-go's connection timeout of 20 s, because each
+ * closed connection raises a Go client's reconnection backoff.
  */
-const MAX_WAIT_MS = 5_000
+const MAX_WAIT_MS = 21_000
 /** A waiting client sends only a few small frames. One that sends more is served. */
 const MAX_BYTES = 4_096
 

@@ -54,14 +54,14 @@ test('the oldest of more than 1,000 waiting connections is closed', async () => 
   expect(sockets.flatMap(({ destroyed }, at) => (destroyed ? at : []))).toEqual([0])
 })
 
-test('a connection is closed after waiting for 5 s, unless it is being served', async () => {
+test('a connection is closed after waiting for 21 s, unless it is being served', async () => {
   const { connect } = await startServer()
   vi.useFakeTimers({ toFake: ['setTimeout', 'clearTimeout'] })
   onTestFinished(() => void vi.useRealTimers())
   const [waiting, served] = [connect(), connect()]
   served.client.write(headers(1))
   await settled()
-  vi.advanceTimersByTime(4_999)
+  vi.advanceTimersByTime(20_999)
   expect(waiting.socket.destroyed).toBe(false)
   vi.advanceTimersByTime(1)
   expect([waiting.socket.destroyed, served.socket.destroyed]).toEqual([true, false])
