@@ -20,7 +20,7 @@ beforeEach(({ skip }) => skip(process.platform === 'darwin', 'macOS has one loop
 /**
  * Member `i` listens on 127.0.1.`i + 1`. The current value of `kinds[i]` controls its behaviour.
  */
-async function startMembers(kinds: Kind[], options: EtcdClientOptions = {}) {
+async function startMembers(kinds: Kind[], options: EtcdClientOptions = {}, lookupMs = 0) {
   const addresses = kinds.map((_, i) => ({ address: `127.0.1.${i + 1}`, family: 4 }))
   const asked: number[] = []
   const sockets: Socket[] = []
@@ -50,7 +50,7 @@ async function startMembers(kinds: Kind[], options: EtcdClientOptions = {}) {
       _host: string,
       _options: object,
       respond: (error: null, found: object) => void,
-    ) => queueMicrotask(() => respond(null, [...addresses]))) as never)
+    ) => setTimeout(() => respond(null, [...addresses]), lookupMs)) as never)
   const etcd = etcdClient({ endpoints: `members.test:${port}`, connectTimeoutMs: 200, ...options })
   onTestFinished(async () => {
     await etcd.close()
@@ -74,6 +74,16 @@ test('dials the next address before the connection to an unresponsive address ti
   await etcd.put('k', '')
   expect(asked).toEqual([1])
 })
+
+test.each<Kind>(['hangs', 'hangs up'])(
+  'dials the other addresses if the lookup is slow and the first address %s',
+  async (kind) => {
+    const options = { connectTimeoutMs: 600_000, waitForReady: false }
+    const { etcd, asked } = await startMembers([kind, 'hangs up', 'serves'], options, 300)
+    await etcd.put('k', '')
+    expect(asked).toEqual([2])
+  },
+)
 
 test('retries a failed address last, regardless of DNS result order', async () => {
   const kinds: Kind[] = ['has no leader', 'serves', 'has no leader']
@@ -100,4 +110,13 @@ test('lists every address in the connection error', async () => {
     connectTimeoutMs: 30_000,
   })
   await expect(etcd.put('k', '')).rejects.toThrow(/at 127.0.1.1 \(.* at 127.0.1.2 \(/)
+})
+
+test('reports the error of each address that does not accept the connection', async () => {
+  const options = { waitForReady: false, connectTimeoutMs: 30_000 }
+  const { etcd, addresses } = await startMembers(['serves', 'is down', 'is down'], options)
+  addresses.shift()
+  await expect(etcd.put('k', '')).rejects.toThrow(
+    /connect E\w+ 127.0.1.2:\d+; connect E\w+ 127.0.1.3:/,
+  )
 })

@@ -106,3 +106,19 @@ function frameTypes(bytes: Buffer): number[] {
     types.push(bytes.readUInt8(at + 3))
   return types
 }
+
+test.each([
+  [0, 'does it require TLS?'],
+  [5_000, 'no response before the connection was closed'],
+])('a connection that closes after %d ms fails with "%s"', async (openMs, reason) => {
+  const now = vi.spyOn(performance, 'now').mockReturnValue(0)
+  onTestFinished(() => now.mockRestore())
+  const member = await startMember({ isReady: false })
+  await using etcd = etcdClient({ endpoints: member.endpoint, waitForReady: false })
+  const put = etcd.put('k', '')
+  const socket = await member.accepted()
+  await once(socket, 'data')
+  now.mockReturnValue(openMs)
+  socket.end()
+  await expect(put).rejects.toThrow(reason)
+})

@@ -40,7 +40,7 @@ function adviceFor({
     return null
   if (/certificate|\b(?:TLS|SSL)\b/i.test(message))
     return 'Nothing was changed. Check the scheme of --endpoints, and --cacert, --cert and --key.'
-  if (message.includes('no response within'))
+  if (message.includes('no response'))
     return `Nothing was changed. The member may be starting without a quorum: check it with \`${invocation()} status\`.`
   return `Nothing was changed. Name running members with --endpoints or ETCDCTL_ENDPOINTS, or start a local cluster:\n  ${invocation()} cluster`
 }

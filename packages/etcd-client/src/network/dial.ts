@@ -32,6 +32,11 @@ const SESSION_MEGABYTES = 1 << 20
  * connections.
  */
 const TCP_KEEPALIVE_MS = 30_000
+/**
+ * A server rejects the wrong protocol or certificate within a few round trips. A starting member
+ * closes a connection too, but only after five seconds or more.
+ */
+const MAX_REJECTION_MS = 4_000
 /** A gRPC message of length 0. */
 const EMPTY_MESSAGE = new Uint8Array(5)
 
@@ -46,7 +51,11 @@ export async function dial(
   signal: AbortSignal,
 ): Promise<Dialed> {
   const socket = openSocket(endpoint, route, settings)
-  socket.once('connect', () => route.reached(socket.remoteAddress))
+  let connectedAt = Infinity
+  socket.once('connect', () => {
+    connectedAt = performance.now()
+    route.reached(socket.remoteAddress)
+  })
   const session = connect(`${endpoint.isSecure ? 'https' : 'http'}://localhost`, {
     createConnection: () => socket,
     settings: { enablePush: false, initialWindowSize: STREAM_WINDOW_BYTES },
@@ -57,8 +66,7 @@ export async function dial(
     await new Promise((resolve, reject) => {
       const fail = (reason: string) => () => reject(new Error(reason))
       const { connectTimeoutMs } = settings
-      const question = endpoint.isSecure ? 'a client certificate' : 'TLS'
-      const closed = fail(`closed during the handshake; does it require ${question}?`)
+      const closed = (): void => reject(closeError(endpoint, performance.now() - connectedAt))
       socket.on('error', reject).once('close', closed)
       session.once('remoteSettings', resolve).on('error', reject).once('close', closed)
       if (settings.allowStartingMember) promptHandshake(session, endpoint)
@@ -82,6 +90,12 @@ export async function dial(
   } finally {
     for (const release of releases) release()
   }
+}
+
+function closeError({ isSecure }: Endpoint, openMs: number): Error {
+  if (openMs > MAX_REJECTION_MS) return new Error('no response before the connection was closed')
+  const question = isSecure ? 'a client certificate' : 'TLS'
+  return new Error(`closed during the handshake; does it require ${question}?`)
 }
 
 /** A starting member withholds its SETTINGS frame until it receives a request. */
@@ -108,10 +122,10 @@ function openSocket(
   return connectTls({ ...name, ...tls(), ...address, lookup, ALPNProtocols: ['h2'] })
 }
 
-/**
- * Formats a socket error as one line. Multi-address connection errors have a code but no message.
- */
+/** Formats a socket error as one line. A host with several addresses has an error for each. */
 export function reasonOf(error: unknown): string {
+  const { errors } = error as Partial<AggregateError>
+  if (Array.isArray(errors)) return errors.map(reasonOf).join('; ')
   const { reason, message, code } = error as Partial<Record<'reason' | 'message' | 'code', string>>
   return reason || message || code || String(error)
 }

@@ -31,6 +31,14 @@ interface DialTarget {
   address?: string | undefined
 }
 
+interface Attempt {
+  readonly target: DialTarget
+  /** Resolves when the TCP connection is established, or the attempt has failed. */
+  readonly reached: Promise<unknown>
+  /** Resolves with null if the target has become the current endpoint, or with an error message. */
+  readonly result: Promise<string | null>
+}
+
 export class NetworkTransport implements Carrier {
   readonly #settings: NetworkSettings
   /** All open connections, including draining connections. */
@@ -74,7 +82,8 @@ export class NetworkTransport implements Carrier {
     const { endpoints, allowStartingMember } = this.#settings
     // Aborted by the first completed handshake, which closes the other connections.
     using race = new AbortScope(this.#closed.signal)
-    const attempts: Promise<string | null>[] = []
+    const results: Attempt['result'][] = []
+    const remainders: Promise<void>[] = []
     // Starting members are accepted only in a second pass, so that a ready member is preferred.
     const secondPass = allowStartingMember ? endpoints.length : 0
     // If some of the current endpoint's addresses are skipped as failed, revisit the endpoint at
@@ -82,32 +91,50 @@ export class NetworkTransport implements Carrier {
     let turns = endpoints.length + secondPass + (this.#addresses.hasFailures ? 1 : 0)
     while (turns > 0 && !race.signal.aborted) {
       const index = this.#current
-      const target = { index, endpoint: endpoints[index] as Endpoint, addresses: this.#addresses }
-      const attempt = this.#attempt(target, race, turns <= secondPass)
-      attempts.push(attempt)
-      await waitUpTo(DIAL_DELAY_MS, attempt)
+      const endpoint = endpoints[index] as Endpoint
+      const isSecondPass = turns <= secondPass
+      const start = (addresses: Addresses): Attempt => {
+        const attempt = this.#attempt({ index, endpoint, addresses }, race, isSecondPass)
+        results.push(attempt.result)
+        return attempt
+      }
+      const attempt = start(this.#addresses)
+      await waitUpTo(DIAL_DELAY_MS, attempt.result)
       if (race.signal.aborted) break
-      this.#advance(target)
-      if (!this.#addresses.hasFailures) turns -= 1
+      this.#advance(attempt.target)
+      if (this.#addresses.hasFailures) continue
+      turns -= 1
+      remainders.push(dialRemainingAddresses(attempt, start, race.signal))
     }
-    const reasons = await Promise.all(attempts)
+    await Promise.all(remainders)
+    const reasons = await Promise.all(results)
     if (reasons.includes(null)) return
     const error = new NotSentError(`cannot connect to ${[...new Set(reasons)].join(', ')}`)
     this.#failure = { error, until: performance.now() + REDIAL_PAUSE_MS }
     throw error
   }
 
-  /** Resolves with null if the target has become the current endpoint, or with an error message. */
-  async #attempt(
+  #attempt(target: DialTarget, race: AbortController, allowStartingMember: boolean): Attempt {
+    let onReached: () => void
+    const reached = new Promise<void>((resolve) => (onReached = resolve))
+    const route: Route = {
+      lookup: target.addresses.lookup,
+      reached(address) {
+        target.address = address
+        onReached()
+      },
+    }
+    const result = this.#open(target, route, race, allowStartingMember)
+    return { target, reached: Promise.race([reached, result]), result }
+  }
+
+  async #open(
     target: DialTarget,
+    route: Route,
     race: AbortController,
     allowStartingMember: boolean,
-  ): Promise<string | null> {
+  ): Attempt['result'] {
     const { index, endpoint, addresses } = target
-    const route: Route = {
-      lookup: addresses.lookup,
-      reached: (address) => (target.address = address),
-    }
     try {
       const settings = { ...this.#settings, allowStartingMember }
       const dialed = await dial(endpoint, route, settings, race.signal)
@@ -143,6 +170,22 @@ export class NetworkTransport implements Carrier {
     if (rest === null) this.#current = (this.#current + 1) % this.#settings.endpoints.length
     this.#addresses = rest ?? new Addresses()
   }
+}
+
+/**
+ * A slow DNS lookup or TCP handshake must not delay the next endpoint, so the client can leave an
+ * endpoint before it knows which addresses remain. This dials them once they are known.
+ */
+async function dialRemainingAddresses(
+  { target, reached, result }: Attempt,
+  start: (addresses: Addresses) => Attempt,
+  signal: AbortSignal,
+): Promise<void> {
+  await reached
+  const rest = target.addresses.without(target.address)
+  if (rest === null) return
+  await waitUpTo(DIAL_DELAY_MS, result)
+  if (!signal.aborted) await dialRemainingAddresses(start(rest), start, signal)
 }
 
 function waitUpTo(delayMs: number, work: Promise<unknown>): Promise<unknown> {
