@@ -16,6 +16,7 @@ test.each([
   ['etcdctl --endpoints a get --help', 0, /^Usage: coracle get/],
   ['etcdutl help', 0, /commands are help, snapshot, version/],
   ['etcdutl --data-dir new snapshot restore missing.db', 1, /missing\.db/],
+  ['etcdutl --timeout 5s snapshot status missing.db', 1, /missing\.db/],
   // Under its own name, the program would start a member or migrate the directory.
   ['etcdctl --debug', 2, /a command is required/],
   ['etcdutl migrate --data-dir old', 2, /etcdutl migrate is not supported/],

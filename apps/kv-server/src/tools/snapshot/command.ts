@@ -30,6 +30,7 @@ const UNUSED = [
   'password',
   'dial-timeout',
   'command-timeout',
+  'timeout',
   'wal-dir',
   'initial-memory-map-size',
 ]
