@@ -33,6 +33,8 @@ function cluster(...statuses: readonly (Partial<StatusFacts> | null)[]): Cluster
 const well = cluster({}, {}, {})
 const lost = { leaderId: null, errors: ['etcdserver: no leader'] }
 const moving = { errors: ['unfinished migration: it follows'] }
+const behind = { errors: ['catching up: it may be old'] }
+const full = { errors: ['disk full'] }
 const learner = { id: 'f', name: '', isLearner: true, status: null }
 
 test.each<[string, string, ClusterFacts]>([
@@ -70,6 +72,14 @@ test.each<[string, string, ClusterFacts]>([
   ],
   ['warning', 'm2 is 19,000 entries behind', cluster({}, { appliedIndex: 1_000 }, {})],
   ['warning', 'm1 has a slow disk', cluster({ fsyncMs: 256 })],
+  [
+    'warning',
+    'm1, m3 have a slow disk or too little CPU time: p99 write latency is up to 512 ms',
+    cluster({ fsyncMs: 256 }, {}, { fsyncMs: 512 }),
+  ],
+  ['warning', 'm4, m5 are running, but have no contact', cluster({}, {}, {}, lost, lost)],
+  ['warning', 'm2, m3 are catching up', cluster({}, behind, behind)],
+  ['critical', 'm1, m2 report: disk full', cluster(full, full, {})],
   [
     'warning',
     '5 times in 15 min',

@@ -139,9 +139,10 @@ function* availability(facts: ClusterFacts): Iterable<Finding> {
       `${silence(member)} ${member.isLearner ? 'It is a learner, so the quorum is not affected.' : outlook}`,
       `Start the member or check its network. If it is permanently lost, run \`coracle member remove ${member.id}\` before adding a replacement.`,
     )
-  for (const member of members.filter((each) => each.status?.leaderId === null))
+  const isolated = members.filter(({ status }) => status?.leaderId === null)
+  if (isolated.length > 0)
     yield warning(
-      `${formatMember(member)} is running, but has no contact with the leader. ${outlook}`,
+      `${formatClause(isolated, 'is running, but has', 'are running, but have')} no contact with the leader. ${outlook}`,
       'Check peer connectivity and peer certificates.',
     )
 }
@@ -229,6 +230,7 @@ function* space(facts: ClusterFacts): Iterable<Finding> {
 
 function* replication(facts: ClusterFacts): Iterable<Finding> {
   const appliedIndex = findLeader(facts)?.status?.appliedIndex ?? 0
+  const catchingUp: MemberFacts[] = []
   for (const member of facts.members.filter(isWorking)) {
     const lag = appliedIndex - member.status.appliedIndex
     if (member.status.appliedIndex > 0 && lag >= LAG_ENTRIES)
@@ -237,24 +239,30 @@ function* replication(facts: ClusterFacts): Iterable<Finding> {
         'A restarted member catches up automatically. If the lag grows, check its disk, CPU and network.',
       )
     else if (member.status.errors.some((error) => error.startsWith('catching up:')))
-      yield warning(`${formatMember(member)} is catching up after its start.`, 'Wait for it.')
+      catchingUp.push(member)
   }
+  if (catchingUp.length > 0)
+    yield warning(
+      `${formatClause(catchingUp, 'is', 'are')} catching up after starting.`,
+      'No action is needed.',
+    )
 }
 
 function* disks({ members }: ClusterFacts): Iterable<Finding> {
-  for (const member of members.filter(isReachable)) {
-    const { fsyncMs = 0, errors } = member.status
+  const reachable = members.filter(isReachable)
+  for (const error of new Set(reachable.flatMap(({ status }) => status.errors))) {
     // Alarms, migrations, a missing leader and replication lag are reported separately.
-    for (const error of errors.filter(
-      (each) => !/alarm:|migration:|no leader|catching up:/.test(each),
-    ))
-      yield critical(`${formatMember(member)} reports: ${error}.`, 'See its log.')
-    if (fsyncMs > SLOW_FSYNC_MS)
-      yield warning(
-        `${formatMember(member)} has a slow disk: p99 write latency is up to ${formatDuration(fsyncMs)}.`,
-        'Move the data directory to a dedicated SSD.',
-      )
+    if (/alarm:|migration:|no leader|catching up:/.test(error)) continue
+    const affected = reachable.filter(({ status }) => status.errors.includes(error))
+    yield critical(`${formatClause(affected, 'reports', 'report')}: ${error}.`, 'See the log.')
   }
+  const latency = ({ status }: ReachableMember): number => status.fsyncMs ?? 0
+  const slow = reachable.filter((member) => latency(member) > SLOW_FSYNC_MS)
+  if (slow.length > 0)
+    yield warning(
+      `${formatClause(slow, 'has', 'have')} a slow disk or too little CPU time: p99 write latency is up to ${formatDuration(Math.max(...slow.map(latency)))}.`,
+      'Check the CPU load and CPU limits. If the disk is the cause, move the data directory to a dedicated SSD.',
+    )
 }
 
 function* elections(facts: ClusterFacts): Iterable<Finding> {
@@ -332,6 +340,11 @@ function isWorking(member: MemberFacts): member is ReachableMember {
 
 function formatMember({ name, id }: MemberFacts): string {
   return name || id
+}
+
+/** Lists the members that share a finding, followed by the verb that agrees with their number. */
+function formatClause(members: readonly MemberFacts[], singular: string, plural: string): string {
+  return `${members.map(formatMember).join(', ')} ${members.length === 1 ? singular : plural}`
 }
 
 function warning(text: string, advice: string): Finding {
