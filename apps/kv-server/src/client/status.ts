@@ -1,4 +1,5 @@
 /** `coracle status`. */
+import { etcdClient, type EtcdClientOptions } from '@coracle/etcd-client'
 import { formatTable } from '../base/text/table.ts'
 import { type BackupFacts, fetchBackup } from '../console/health/backup.ts'
 import { diagnose, type Finding } from '../console/health/diagnosis.ts'
@@ -9,8 +10,11 @@ import {
   type ClusterStatus,
   type PolledMember,
 } from '../console/health/poll.ts'
+import { IS_STARTING, isStarting } from '../console/health/starting.ts'
+import { toFailure } from '../console/operations/failure.ts'
 import { formatBytes, formatDuration } from '../base/text/units.ts'
 import type { ClientCommand } from './client-command.ts'
+import { describeFailure } from './failure.ts'
 import { printIgnoringEpipe } from './output.ts'
 
 const TITLES = [
@@ -32,18 +36,57 @@ export const status: ClientCommand = {
   isDiagnostic: () => true,
   async run({ clientOptions, flags }) {
     await using clients = new ClusterClients(clientOptions)
-    const { facts, findings } = await pollMembers(clients).then(
-      async (polled) => {
-        const all = { ...polled, backup: await fetchBackup(clients.any) }
-        return { facts: all, findings: diagnose(all) }
-      },
-      async (error: unknown) => describeJoining(await pollJoiningMembers(clients, error)),
+    const { facts, findings } = await checkCluster(clients).catch((error: unknown) =>
+      explainStartup(clientOptions, error),
     )
     if (flags.writeOut === 'json')
       await printIgnoringEpipe([JSON.stringify({ ...facts, findings })])
     else await printIgnoringEpipe(formatStatus(facts, findings))
     return findings.some(({ severity }) => severity === 'critical') ? 1 : 0
   },
+}
+
+function checkCluster(clients: ClusterClients) {
+  return pollMembers(clients).then(
+    async (polled) => {
+      const withoutLeader = polled.members
+        .filter((member) => !member.status?.leaderId)
+        .flatMap(({ endpoint, clientUrls }) => endpoint ?? clientUrls.slice(0, 1))
+      const [backup, starting] = await Promise.all([
+        fetchBackup(clients.any),
+        findStarting(clients.options, withoutLeader),
+      ])
+      const facts = { ...polled, backup }
+      return { facts, findings: [...diagnose(facts), ...starting] }
+    },
+    async (error: unknown) => describeJoining(await pollJoiningMembers(clients, error)),
+  )
+}
+
+async function explainStartup(options: EtcdClientOptions, error: unknown): Promise<never> {
+  if (toFailure(error).reason !== 'unavailable') throw error
+  const [starting] = await findStarting(options, [options.endpoints ?? []].flat())
+  if (starting === undefined) throw error
+  throw new Error([describeFailure(error), starting.text, starting.advice].join('\n'))
+}
+
+/** Returns one finding for all starting members at `urls`, or none. */
+async function findStarting(
+  options: EtcdClientOptions,
+  urls: readonly string[],
+): Promise<readonly Finding[]> {
+  const found = await Promise.all(
+    urls.map(async (url) => {
+      // A starting member would hold the login.
+      await using etcd = etcdClient({ ...options, endpoints: url, user: undefined })
+      return (await isStarting(etcd)) ? [url] : []
+    }),
+  )
+  const starting = found.flat()
+  if (starting.length === 0) return []
+  const text = `${starting.length === 1 ? 'The' : 'Each'} member at ${starting.join(', ')} ${IS_STARTING}.`
+  const advice = 'If this persists, see its log, and check that it can reach a quorum.'
+  return [{ severity: 'warning', text, advice }]
 }
 
 /** Without a member list, `diagnose` would mistake these members for a cluster without a quorum. */

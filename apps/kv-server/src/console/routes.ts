@@ -7,10 +7,11 @@ import { Backups } from './backups.ts'
 import { streamChanges } from './changes.ts'
 import { sendFile } from './files.ts'
 import type { ClusterClients } from './health/poll.ts'
+import { IS_STARTING, isStarting } from './health/starting.ts'
 import { JSON_TYPE, sendError, type Request, type Response, send } from './http.ts'
 import { activity, writers } from './operations/activity.ts'
 import { clusterOperations } from './operations/cluster.ts'
-import { toFailure, HTTP_STATUS } from './operations/failure.ts'
+import { ConsoleError, toFailure, HTTP_STATUS } from './operations/failure.ts'
 import { HISTORY_OPERATIONS } from './operations/history.ts'
 import { KEY_OPERATIONS } from './operations/keys.ts'
 import { LEASE_OPERATIONS } from './operations/leases.ts'
@@ -86,8 +87,15 @@ export function consoleRoutes({ etcd, connect, maxRequestBytes, clients, user }:
     send(response, { type: JSON_TYPE, body: JSON.stringify(result) })
   }
 
+  async function explainStartup(error: unknown): Promise<never> {
+    const { reason, message } = toFailure(error)
+    if (reason !== 'unavailable' || !(await isStarting(etcd))) throw error
+    throw new ConsoleError(reason, `This member ${IS_STARTING} (${message}).`)
+  }
+
   async function serve(path: string, request: Request, response: Response): Promise<void> {
-    if (path.startsWith('api/')) return operate(path.slice('api/'.length), request, response)
+    if (path.startsWith('api/'))
+      return operate(path.slice('api/'.length), request, response).catch(explainStartup)
     if (request.method !== 'GET' && request.method !== 'HEAD')
       return sendError(response, 405, 'Method Not Allowed')
     if (path.startsWith('backup/')) return backups.download(path, response)

@@ -16,7 +16,15 @@ test('after a restart without a quorum, a member holds reads but can be inspecte
   await eventually(async () => expect(await client.status()).toMatchObject({ revision }))
   expect((await client.members.list({ serializable: true })).members).toHaveLength(2)
   const range = { key: Buffer.from('key'), serializable: true }
-  await expect(client.raw.call('etcdserverpb.KV/Range', range)).rejects.toThrow(/timed out/)
+  const [fromConsole] = await Promise.all([
+    fetch(`${survivor.url}/console/api/grants`, {
+      method: 'POST',
+      headers: { 'content-type': 'application/json' },
+      body: JSON.stringify({ user: 'root' }),
+    }),
+    expect(client.raw.call('etcdserverpb.KV/Range', range)).rejects.toThrow(/timed out/),
+  ])
+  expect(await fromConsole.text()).toContain('This member is starting')
 
   const run = (command: string) =>
     runInProcess([
@@ -24,7 +32,10 @@ test('after a restart without a quorum, a member holds reads but can be inspecte
       `--endpoints=${survivor.address}`,
       '--command-timeout=30s',
     ])
-  expect((await run('status')).stdout).toContain('no leader')
+  expect((await run('status')).stdout).toMatch(/no leader.* is starting/s)
+  const login = ['--user=root:secret', '--command-timeout=500ms']
+  const { stderr } = await runInProcess(['status', `--endpoints=${survivor.address}`, ...login])
+  expect(stderr).toContain(`The member at ${survivor.address} is starting`)
   expect((await run('endpoint status')).stdout).toContain('no leader')
   expect((await run('member list --consistency=s')).stdout).toContain(other.peerUrl)
 
