@@ -18,6 +18,11 @@ const PARTITION_MS = 15_000
 const CHUNK_DELAY_MS = 100
 const DATA_MEGABYTES = 14
 const TRANSFER_TIMEOUT_MS = 180_000
+/**
+ * By then, the Go client's own connection timeouts have raised its backoff to about 4 s. If the member
+ * closes connections early, the backoff exceeds the client's request timeout.
+ */
+const QUORUM_LOSS_MS = 90_000
 
 export const SCENARIOS: Readonly<Record<string, (scene: Scene) => Promise<void>>> = {
   'ordinary restart': ({ stopped }) => stopped.restart(),
@@ -30,8 +35,7 @@ async function restartPartitioned({ links, stopped, healthy }: Scene): Promise<v
     links.cut(name, stopped.name),
     links.cut(stopped.name, name),
   ])
-  stopped.start()
-  await until(`${stopped.name} is live`, async () => (await fetch(`${stopped.url}/livez`)).ok)
+  await startUntilLive(stopped)
   await setTimeout(PARTITION_MS)
   for (const heal of heals) heal()
   await stopped.ready()
@@ -58,6 +62,23 @@ async function replaceSlowly({ links, stopped, healthy }: Scene): Promise<void> 
   await until(`${stopped.name} is promoted`, isVoter, TRANSFER_TIMEOUT_MS)
   await stopped.ready()
   for (const heal of heals) heal()
+}
+
+/** Leaves one starting member. Returns a function that ends the outage once it has lasted long enough. */
+export async function loseQuorum({ stopped, healthy }: Scene): Promise<() => Promise<void>> {
+  await Promise.all([stopped, ...healthy].map((member) => member.stop()))
+  await startUntilLive(stopped)
+  const outage = setTimeout(QUORUM_LOSS_MS)
+  return async () => {
+    await outage
+    healthy[0].start()
+    await stopped.ready()
+  }
+}
+
+async function startUntilLive(member: Member): Promise<void> {
+  member.start()
+  await until(`${member.name} is live`, async () => (await fetch(`${member.url}/livez`)).ok)
 }
 
 /** Writes the data that a replacement has to receive. */
