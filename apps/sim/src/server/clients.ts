@@ -25,7 +25,7 @@ export class Clients {
   /** Calls a member as soon as it listens, or a little later during its startup. */
   onListen(host: Host, port: ClientPort): void {
     const { clock, random } = this.#world
-    this.#checker.follow(port)
+    this.#checker.follow(port, host.disk)
     // Snapshots are expensive, so request one only if there is data to reveal.
     if (port.stateMachine.revision > 1) this.#send(host, 'anonymous', SNAPSHOT)
     clock.after(random.next() * random.pick([0, 0, 100, 2_000]), () => this.#sendRandom(host))

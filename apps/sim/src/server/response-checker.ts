@@ -7,7 +7,8 @@ import type { World } from './world.ts'
 /**
  * The state that a response must include: the cluster's when the request was sent, or when the member
  * started. With `local after timeout`, the member's own state is enough once the request has timed out.
- * With `local`, it is always enough, but includes everything that the member applied before a restart.
+ * With `local`, it is always enough, but includes everything that the member applied before a restart,
+ * unless it has lost its disk, and the data with it.
  */
 export type Freshness = 'linearizable' | 'serializable' | 'local after timeout' | 'local'
 
@@ -46,15 +47,19 @@ export class ResponseChecker {
   /** By name. A rebuilt or restored cluster has a new name, and therefore no history. */
   readonly #clusters = new Map<string, ClusterHistory>()
   readonly #appliedAtStart = new WeakMap<ClientPort, ClusterHistory['applied']>()
+  /** The disk with which each member last started. */
+  readonly #disks = new WeakMap<Marks, object>()
 
   constructor(world: World) {
     this.#world = world
   }
 
   /** Records the states that a member applies, because a failed request can still change them. */
-  follow(port: ClientPort): void {
+  follow(port: ClientPort, disk: object): void {
     const { stateMachine } = port
     const { applied, states, member } = this.#historyOf(port)
+    if (this.#disks.get(member) !== disk) member.version = 0
+    this.#disks.set(member, disk)
     const observe = (): void => {
       const state = { ...readAccess(stateMachine), revision: stateMachine.revision }
       if (!states.has(state.version)) states.set(state.version, state)
