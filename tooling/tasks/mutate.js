@@ -11,6 +11,7 @@ import {
   isEquivalent,
   mutantKey,
   originalCode,
+  runWithRetry,
   sampleMutants,
 } from './analysis/mutants.js'
 import {
@@ -34,8 +35,15 @@ const USAGE = `Mutates the sources of libraries, and lists the mutants that thei
 
 /** Strings are mostly message texts. The compiler rejects most other mutants of these kinds. */
 const EXCLUDED = ['StringLiteral', 'OptionalChaining']
-/** The group host's tests take most of raft-core's time, and the layers below it have their own. */
-const USED_ONLY_BY_GROUPS = /^packages\/raft-core\/src\/(group-host|shared-transport)\//
+/** Selects the tests for a source file, where the whole package would take too long. The first match applies. */
+const SUITES = [
+  {
+    sources: /^packages\/raft-core\/src\/(?!group-host\/|shared-transport\/)/,
+    omit: 'test/group-host',
+  },
+  { sources: /^packages\/etcd-api\/src\/services\/access\//, only: 'test/services/auth' },
+  { sources: /^packages\// },
+]
 
 const options = readOptions(
   USAGE,
@@ -67,15 +75,17 @@ const runnable = sample.filter(({ status }) => status !== 'Ignored')
 const copy = runnable.length > 0 ? copyWorkspace() : ''
 for (const { folder } of workspacePackages()) {
   const mutants = runnable.filter(({ fileName }) => fileName.startsWith(`${folder}/`))
-  const isOfGroups = ({ fileName }) => USED_ONLY_BY_GROUPS.test(fileName)
-  await runStryker(folder, mutants.filter(isOfGroups))
-  await runStryker(
-    folder,
-    mutants.filter((each) => !isOfGroups(each)),
-    'test/group-host',
-  )
+  for (const suite of SUITES)
+    await runWithRetry(
+      mutants.filter((mutant) => findSuite(mutant) === suite),
+      (batch, limit) => runStryker(folder, suite, batch, limit),
+    )
 }
 console.log(`\n${formatResults(sample)}\nseed: ${options.seed}`)
+
+function findSuite({ fileName }) {
+  return SUITES.find(({ sources }) => sources.test(fileName))
+}
 
 function existingFiles(...paths) {
   const files = listFiles(ROOT, '--cached', '--others', '--', ...paths)
@@ -131,10 +141,10 @@ function copyWorkspace() {
   return directory
 }
 
-/** Runs the mutants of one package against its quick tests, and sets their `status`. */
-async function runStryker(folder, mutants, omittedTests = '') {
+/** Runs the mutants of one package against its quick tests, and sets their results. */
+async function runStryker(folder, { only, omit }, mutants, limit) {
   if (mutants.length === 0) return
-  console.log(`\n${folder}: ${mutants.length} mutants`)
+  console.log(`\n${folder}: ${mutants.length} mutants, ${limit.name}`)
   const nameOf = ({ fileName }) => fileName.slice(folder.length + 1)
   const keys = {}
   for (const mutant of mutants) (keys[nameOf(mutant)] ??= []).push(mutantKey(mutant))
@@ -145,6 +155,7 @@ async function runStryker(folder, mutants, omittedTests = '') {
     plugins: [
       resolveTool('@stryker-mutator/vitest-runner'),
       import.meta.resolve('./analysis/stryker-plugin.js'),
+      import.meta.resolve('./analysis/stryker-progress.js'),
     ],
     testRunner: 'vitest',
     vitest: {
@@ -158,25 +169,33 @@ async function runStryker(folder, mutants, omittedTests = '') {
     checkers: ['sample'],
     sample: keys,
     concurrency: options.workers,
-    timeoutMS: 20_000,
+    timeoutFactor: limit.factor,
+    // Longer than the limit of one test, because Stryker restarts Vitest after its own timeout.
+    timeoutMS: 2 * limit.extraMs,
     dryRunTimeoutMinutes: 15,
     logLevel: 'warn',
     warnings: { slow: false },
     allowConsoleColors: false,
-    reporters: ['json', 'progress-append-only'],
+    reporters: ['json', 'progress-append-only', 'early-progress'],
     jsonReporter: { fileName: reportFile },
   }
   writeFileSync(configFile, JSON.stringify(config))
   const stryker = new URL('bin/stryker.js', resolveTool('@stryker-mutator/core/package.json'))
   const isOk = await runNode([fileURLToPath(stryker), 'run', configFile], {
     cwd: join(copy, folder),
-    env: { ...process.env, TMPDIR: join(copy, 'tmp'), CORACLE_OMIT_TESTS: omittedTests },
+    env: {
+      ...process.env,
+      TMPDIR: join(copy, 'tmp'),
+      CORACLE_TESTS: JSON.stringify({ only, omit }),
+      CORACLE_TIME_LIMIT: JSON.stringify(limit),
+    },
   })
   if (!isOk) fail(`Stryker failed in ${folder}; see its output above`)
   const { files } = JSON.parse(readFileSync(reportFile, 'utf8'))
   for (const mutant of mutants) {
     // Lines and columns start at 1 in the report.
     const isSame = (result) => mutantKey(result, 1) === mutantKey(mutant)
-    mutant.status = files[nameOf(mutant)].mutants.find(isSame).status
+    const { status, statusReason } = files[nameOf(mutant)].mutants.find(isSame)
+    Object.assign(mutant, { status, statusReason })
   }
 }

@@ -22,6 +22,24 @@ export function sampleMutants(mutants, size, seed) {
   return mutants.filter((mutant) => chosen.has(mutant))
 }
 
+/**
+ * Calls `run(mutants, limit)`, which sets their results, and repeats it for those that ran out of time.
+ * Each call first measures the unmutated tests, and allows `factor` times their duration plus `extraMs`,
+ * so the second limit also reflects a load that began during the first run.
+ */
+export async function runWithRetry(mutants, run) {
+  await run(mutants, { name: 'first attempt', factor: 2, extraMs: 3000 })
+  const slow = mutants.filter(ranOutOfTime)
+  await run(slow, { name: 'retry after a timeout', factor: 4, extraMs: 15_000 })
+  for (const mutant of slow.filter(ranOutOfTime)) mutant.status = 'Timeout'
+}
+
+function ranOutOfTime({ status, statusReason = '' }) {
+  if (status === 'Killed') return /^(Test|Hook) timed out/.test(statusReason)
+  // Stryker gives a reason if it has counted too many iterations, which does not depend on the load.
+  return status === 'Timeout' && statusReason === ''
+}
+
 /** Stryker's IDs differ between runs, so this identifies a mutant within its file. */
 export function mutantKey({ location: { start, end }, mutatorName, replacement }, origin = 0) {
   const position = [start.line, start.column, end.line, end.column].map((n) => n - origin)

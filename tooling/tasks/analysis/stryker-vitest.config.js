@@ -1,9 +1,11 @@
 /** Runs the quick tests of the package in the working directory under Stryker. */
-import { relative } from 'node:path'
+import { join, relative } from 'node:path'
 import { testProjects } from '@coracle/tooling-vitest/projects'
 import { BaseSequencer } from 'vitest/node'
+import { TestFileCounter } from './stryker-progress.js'
 
 const [project] = testProjects('quick')
+const { only, omit } = JSON.parse(process.env.CORACLE_TESTS)
 
 /** A mutant's run ends at its first failure. Mutants run in source order, so the same file often fails again. */
 class FailFastSequencer extends BaseSequencer {
@@ -27,13 +29,19 @@ async function configureVitest(context) {
     config.pool = 'forks'
     // The cache is shared with the checkout, and entries for a temporary copy are never used again.
     config.experimental.fsModuleCache = false
-    if (process.env.CORACLE_OMIT_TESTS) config.exclude.push(`${process.env.CORACLE_OMIT_TESTS}/**`)
+    config.runner = join(import.meta.dirname, 'stryker-test-runner.js')
+    if (omit) config.exclude.push(`${omit}/**`)
+    if (only)
+      config.include = config.include
+        .map((pattern) => pattern.replace('test/**', `${only}/**`))
+        .filter((pattern) => pattern.startsWith(`${only}/`))
   }
 }
 
 export default {
   test: {
     projects: [{ ...project, plugins: [{ name: 'stryker', configureVitest }] }],
+    reporters: [new TestFileCounter()],
     sequence: { sequencer: FailFastSequencer },
     // The quick tests of libraries need no build.
     provide: { isBuilt: true },

@@ -1,7 +1,13 @@
 import { expect, test } from 'vitest'
 import { relatedFiles } from '../analysis/affected.js'
 import { findUnreached } from '../analysis/branches.js'
-import { formatResults, isEquivalent, originalCode, sampleMutants } from '../analysis/mutants.js'
+import {
+  formatResults,
+  isEquivalent,
+  originalCode,
+  runWithRetry,
+  sampleMutants,
+} from '../analysis/mutants.js'
 
 const range = (first: number, last = first) => ({
   start: { line: first, column: 2 },
@@ -36,6 +42,29 @@ test('the mutation score counts uncovered mutants as missed, and omits equivalen
   expect(output).toContain('a.ts:5:3 equivalent')
   expect(output).toContain('score: 50 % (2 of 4)')
   expect(formatResults([])).toContain('score: none')
+})
+
+test('a mutant counts as timed out only if it also exceeds a longer limit', async () => {
+  const slowRun = { status: 'Timeout', statusReason: undefined }
+  const slowTest = { status: 'Killed', statusReason: 'Test timed out in 3000ms' }
+  const endless = { status: 'Timeout', statusReason: 'Hit limit reached (101/100)' }
+  const failed = { status: 'Killed', statusReason: 'expected 1 to be 2' }
+  const survived = { status: 'Survived', statusReason: undefined }
+  const mutants = [
+    { attempts: [slowRun, survived], expected: 'Survived' },
+    { attempts: [slowTest, survived], expected: 'Survived' },
+    { attempts: [slowTest, failed], expected: 'Killed' },
+    { attempts: [slowTest, slowTest], expected: 'Timeout' },
+    { attempts: [endless, survived], expected: 'Timeout' },
+    { attempts: [failed, survived], expected: 'Killed' },
+  ]
+  const factors: number[] = []
+  await runWithRetry(mutants, (batch: typeof mutants, { factor }: { factor: number }) => {
+    factors.push(factor)
+    for (const each of batch) Object.assign(each, each.attempts.shift())
+  })
+  expect(mutants).toMatchObject(mutants.map(({ expected }) => ({ status: expected })))
+  expect(factors[1]).toBeGreaterThan(factors[0]!)
 })
 
 test('a comment records one replacement on the next line of code as equivalent', () => {
