@@ -178,7 +178,11 @@ class SimpleTokens implements Tokens, AuthObserver {
 
   async #replicatePending(): Promise<void> {
     const { stateMachine, proposeOwn, authEnvironment } = this.#options
-    for (let uses = this.#pendingUses(); uses.length > 0; uses = this.#pendingUses()) {
+    // The state machine drops expired and surplus tokens, so they would stay pending indefinitely.
+    const sent = new Set<string>()
+    for (;;) {
+      const uses = this.#pendingUses().filter(({ digest }) => !sent.has(digest))
+      if (uses.length === 0) return
       const request = {
         type: 'keep-tokens',
         revision: stateMachine.auth.revision,
@@ -189,6 +193,7 @@ class SimpleTokens implements Tokens, AuthObserver {
       // Give up on any error except AUTH_REVISION_OLD. That error means that users or roles just
       // changed, so retry with the tokens that are still valid.
       if (result.type === 'failure' && result.code !== 'AUTH_REVISION_OLD') return
+      if (result.type !== 'failure') for (const { digest } of request.tokens) sent.add(digest)
     }
   }
 

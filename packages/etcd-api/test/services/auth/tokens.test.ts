@@ -1,0 +1,160 @@
+/** Tokens across members, restarts and concurrent changes, in virtual time. */
+import { setImmediate } from 'node:timers/promises'
+import {
+  type AuthRequest,
+  encodeCommand,
+  kvStateMachine,
+  ownCommand,
+} from '@coracle/kv-state-machine'
+import { bootstrapMembership } from '@coracle/raft-core'
+import { expect, test } from 'vitest'
+import { jwtTokens } from '../../../src/services/access/jwt-tokens.ts'
+import { simpleTokens } from '../../../src/services/access/simple-tokens.ts'
+import type { Call } from '../../../src/services/call/call.ts'
+import { systemAuthEnvironment } from '../../../src/services/options/environment.ts'
+import { fakeNode } from '../../support/fake-node.ts'
+import { stagedTime } from '../../support/staged-time.ts'
+
+const TTL_MS = 1_000
+const ROOT = { user: 'root' }
+const call: Call = {
+  cancelled: false,
+  commonName: undefined,
+  metadata: () => undefined,
+  onceOver() {},
+}
+
+/** The members share one log and state. Each sees only the logins that follow its start. */
+async function startCluster() {
+  const stateMachine = kvStateMachine()
+  const node = fakeNode(stateMachine, 'a', bootstrapMembership([{ id: 'a', address: 'a' }]))
+  const time = stagedTime()
+  time.advance(50_000)
+  const authEnvironment = { ...systemAuthEnvironment(), timeOfDay: () => 1e12 + time.now() }
+  const propose = async (command: Uint8Array) => {
+    // An endless loop of proposals would otherwise block the test runner.
+    if (node.commands.length >= 100) throw new Error('the log is full')
+    return (await node.propose(command)).result
+  }
+  const proposeOwn = (command: Uint8Array) => propose(ownCommand(command))
+  const change = (request: AuthRequest) => proposeOwn(encodeCommand({ type: 'auth', request }))
+  await change({ type: 'user-add', user: 'root', passwordHash: '', noPassword: false })
+  await change({ type: 'user-grant-role', user: 'root', role: 'root' })
+  await change({ type: 'enable' })
+  const startMember = () =>
+    simpleTokens({
+      node,
+      stateMachine,
+      environment: time,
+      authEnvironment,
+      ttlMs: TTL_MS,
+      propose,
+      proposeOwn,
+      readBarrier: () => node.read(),
+    })
+  const first = startMember()
+  return {
+    node,
+    stateMachine,
+    authEnvironment,
+    change,
+    startMember,
+    first,
+    logIn: async () => (await first.issue('root', stateMachine.auth.revision, call))!,
+    async advance(ms: number) {
+      time.advance(ms)
+      await setImmediate()
+    },
+  }
+}
+
+test.each([
+  [0, ROOT],
+  [TTL_MS - 1, ROOT],
+  [TTL_MS, null],
+])('a member that starts %i ms after a login identifies its token as %j', async (ms, identity) => {
+  const { logIn, advance, startMember } = await startCluster()
+  const token = await logIn()
+  if (ms > 0) await advance(ms)
+  expect([await startMember().identify(token, call)]).toMatchObject([identity])
+})
+
+test('a token that is used on one member stays valid on the others', async () => {
+  const { logIn, advance, startMember, first } = await startCluster()
+  const other = startMember()
+  const token = await logIn()
+  for (let round = 0; round < 4; round++) {
+    expect(await first.identify(token, call)).toMatchObject(ROOT)
+    await advance(TTL_MS / 2)
+  }
+  expect(await other.identify(token, call)).toMatchObject(ROOT)
+})
+
+test('an unused token expires exactly after its TTL, and adds nothing to the log', async () => {
+  const { logIn, advance, first, node } = await startCluster()
+  const token = await logIn()
+  const entries = node.commands.length
+  await advance(TTL_MS - 1)
+  await advance(1)
+  expect(await first.identify(token, call)).toBeNull()
+  await advance(TTL_MS)
+  expect(node.commands).toHaveLength(entries)
+})
+
+test('a login just after another token has expired does not flood the log', async () => {
+  const { logIn, advance, node } = await startCluster()
+  await logIn()
+  // The token expires between two periodic cleanups.
+  await advance(TTL_MS - 1)
+  await advance(2)
+  const entries = node.commands.length
+  await logIn()
+  expect(node.commands.length - entries).toBeLessThanOrEqual(3)
+})
+
+test('the use of a token is replicated despite a concurrent change of roles', async () => {
+  const { logIn, advance, first, node, change, startMember } = await startCluster()
+  const token = await logIn()
+  await advance(TTL_MS / 2)
+  await first.identify(token, call)
+  node.hold()
+  const changed = change({ type: 'role-add', role: 'new' })
+  await advance(TTL_MS / 2)
+  node.release()
+  await changed
+  await setImmediate()
+  expect(await startMember().identify(token, call)).toMatchObject(ROOT)
+})
+
+test('a restarted member rejects a revoked token', async () => {
+  const { logIn, change, startMember } = await startCluster()
+  const token = await logIn()
+  await change({ type: 'user-change-password', user: 'root', passwordHash: 'new' })
+  expect(await startMember().identify(token, call)).toBeNull()
+})
+
+test('a member that has never caught up does not declare a token invalid', async () => {
+  const { node, startMember } = await startCluster()
+  node.failWith(new Error('no quorum'))
+  await expect(startMember().identify('abcdefghijklmnop.1', call)).rejects.toThrow('no quorum')
+})
+
+test('each token has its own secret, which snapshots do not contain', async () => {
+  const { logIn, stateMachine } = await startCluster()
+  const [secret] = (await logIn()).split('.')
+  expect(secret).toMatch(/^[a-zA-Z]{16}$/)
+  expect(await logIn()).not.toContain(secret)
+  const chunks: Uint8Array[] = []
+  for await (const chunk of stateMachine.snapshot()) chunks.push(chunk)
+  expect(Buffer.concat(chunks).includes('root')).toBe(true)
+  expect(Buffer.concat(chunks).includes(secret!)).toBe(false)
+})
+
+test('no token is issued if the password has changed since it was verified', async () => {
+  const { first, stateMachine, authEnvironment: environment, change } = await startCluster()
+  const jwt = { method: 'HS256', privateKey: new Uint8Array(32) } as const
+  const { revision } = stateMachine.auth
+  await change({ type: 'user-change-password', user: 'root', passwordHash: 'new' })
+  for (const tokens of [first, jwtTokens({ jwt, stateMachine, environment })])
+    expect(await tokens.issue('root', revision, call)).toBeNull()
+})
