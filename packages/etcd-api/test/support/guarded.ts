@@ -1,8 +1,15 @@
 /** A server with authentication, and authenticated clients. */
+import { encodeCommand } from '@coracle/kv-state-machine'
+import { hashSync } from 'bcryptjs'
 import type { EtcdServerOptions } from '../../src/index.ts'
 import { type Harness, type RawClient, startHarness, text } from './harness.ts'
 
 export const FAST = { bcryptCost: 4 } as const
+
+const PASSWORD_HASHES = {
+  root: hashSync('root', FAST.bcryptCost),
+  ann: hashSync('ann', FAST.bcryptCost),
+}
 
 /** The outcome of a call: success, or an error code and message. */
 export type Outcome = 'answered' | { readonly code: number; readonly details: string }
@@ -19,17 +26,33 @@ export interface Guarded extends Harness {
 
 export async function startWithAuth(options: Partial<EtcdServerOptions> = {}): Promise<Guarded> {
   const harness = await startHarness({ auth: FAST, ...options })
-  await enable(harness.client)
-  const root = await tokenOf(harness.client, 'root')
-  const ann = await tokenOf(harness.client, 'ann')
+  for (const [user, passwordHash] of Object.entries(PASSWORD_HASHES)) {
+    const request = { type: 'user-add', user, passwordHash, noPassword: false } as const
+    await harness.node.propose(encodeCommand({ type: 'auth', request }))
+  }
+  await grantAndEnable(harness.client)
+  const usesJwt = typeof options.auth?.tokens === 'object'
+  const logIn = (user: string): Promise<string> =>
+    usesJwt ? tokenOf(harness.client, user) : issueSimpleToken(harness, user)
+  const root = await logIn('root')
+  const ann = await logIn('ann')
   return {
     ...harness,
     tokens: { root, ann },
     manage: async (method, request = {}) =>
       harness.client.call(method, request, {
-        metadata: { token: await tokenOf(harness.client, 'root') },
+        metadata: { token: await logIn('root') },
       }),
   }
+}
+
+/** Skips the password check, because starting its thread takes longer than most tests. */
+async function issueSimpleToken({ node, stateMachine }: Harness, user: string): Promise<string> {
+  const { revision } = stateMachine.auth
+  const request = { type: 'authenticate', user, revision, secret: user.padEnd(16, 'x') } as const
+  const { result } = await node.propose(encodeCommand({ type: 'auth', request }))
+  if (result.type !== 'auth' || !result.token) throw new Error(`${user} cannot log in`)
+  return result.token
 }
 
 /**
@@ -37,8 +60,12 @@ export async function startWithAuth(options: Partial<EtcdServerOptions> = {}): P
  * as the user name.
  */
 export async function enable(client: RawClient): Promise<void> {
+  for (const name of ['root', 'ann']) await client.call('Auth/UserAdd', { name, password: name })
+  await grantAndEnable(client)
+}
+
+async function grantAndEnable(client: RawClient): Promise<void> {
   for (const name of ['root', 'ann']) {
-    await client.call('Auth/UserAdd', { name, password: name })
     await client.call('Auth/RoleAdd', { name })
     await client.call('Auth/UserGrantRole', { user: name, role: name })
   }

@@ -162,10 +162,12 @@ describe('a simple token', () => {
 
   test('a token is revoked when its user is deleted or changes password', async () => {
     const { tokens, manage } = await start()
+    const token = await tokenOf(server.client, 'ann')
     await manage('Auth/UserAdd', { name: 'other' })
-    expect(await outcomeOf(put(tokens.ann))).toBe('answered')
+    expect(await outcomeOf(put(token))).toBe('answered')
     await manage('Auth/UserChangePassword', { name: 'ann', password: 'new' })
-    expect(await outcomeOf(put(tokens.ann))).toEqual(BAD_TOKEN)
+    expect(await outcomeOf(put(token))).toEqual(BAD_TOKEN)
+    expect(await outcomeOf(put(tokens.root))).toBe('answered')
     const again = await tokenOf(server.client, 'ann', 'new')
     expect(await outcomeOf(put(again))).toBe('answered')
     await manage('Auth/UserDelete', { name: 'ann' })
@@ -173,11 +175,12 @@ describe('a simple token', () => {
   })
 
   test('old tokens stay invalid after authentication is disabled and enabled again', async () => {
-    const { tokens, manage } = await start()
+    const { manage } = await start()
+    const token = await tokenOf(server.client, 'ann')
     await manage('Auth/AuthDisable')
-    await put(tokens.ann)
+    await put(token)
     await server.client.call('Auth/AuthEnable')
-    expect(await outcomeOf(put(tokens.ann))).toEqual(BAD_TOKEN)
+    expect(await outcomeOf(put(token))).toEqual(BAD_TOKEN)
   })
 
   test('a member catches up before rejecting a token that is newer than its log', async () => {
@@ -306,6 +309,25 @@ describe('authorization', () => {
     change(stateMachine, { type: 'user-grant-role', user: 'ann', role: 'root' })
     node.release()
     expect(await waiting).toBe('answered')
+  })
+
+  test('listing leases requires read permission for all of their keys', async () => {
+    const { tokens, manage, client } = await start()
+    const metadata = { token: tokens.ann }
+    await manage('Lease/LeaseGrant', { ID: 1, TTL: 600 })
+    await manage('Lease/LeaseGrant', { ID: 2, TTL: 900 })
+    await manage('KV/Put', { key: text('r'), lease: 1 })
+    expect(await outcomeOf(client.call('Lease/LeaseLeases', {}, { metadata }))).toBe('answered')
+    await manage('KV/Put', { key: text('w'), lease: 2 })
+    expect(await outcomeOf(client.call('Lease/LeaseLeases', {}, { metadata }))).toEqual(DENIED)
+  })
+
+  test('a large read-only transaction needs permission for every key', async () => {
+    const { tokens, client } = await start({ limits: { maxTxnOps: 3_000 } })
+    const metadata = { token: tokens.ann }
+    const success = Array.from({ length: 2_001 }, () => ({ request_range: { key } }))
+    success.push({ request_range: { key: text('z') } })
+    expect(await outcomeOf(client.call('KV/Txn', { success }, { metadata }))).toEqual(DENIED)
   })
 
   test('each request on a stream is authorized separately', async () => {
@@ -520,6 +542,8 @@ describe('a JWT', () => {
       await sign({ username: 'ann', revision: '7' }),
       await sign({ ...good, exp: now / 1_000 }),
       await sign({ ...good, nbf: now / 1_000 + 1 }),
+      await sign({ ...good, exp: `${now}` }),
+      await sign({ ...good, nbf: '0' }),
       await sign(good, stranger),
       await sign(good, rsa.privateKey, 'PS256'),
       `${Buffer.from('{"alg":"none"}').toString('base64url')}.e30.`,
