@@ -88,6 +88,9 @@ test('a closed client does not connect again after its backoff', async () => {
   onTestFinished(() => void vi.useRealTimers())
   await new Promise((onEnded) => new MessageStream(OPTIONS, { ...call, onEnded }))
   await setImmediate()
+  // The count is for the whole process, so it can include a last attempt of the previous test.
+  const opened = sockets.length
+  expect(opened).toBeGreaterThan(0)
   await vi.advanceTimersByTimeAsync(60_000)
-  expect(sockets).toHaveLength(1)
+  expect(sockets).toHaveLength(opened)
 })
