@@ -8,7 +8,7 @@ import { ROOT, workspacePackages } from '@coracle/tooling-vitest/workspace'
 import { changedFiles, changedLines, listFiles } from './analysis/changes.js'
 import {
   formatResults,
-  isEquivalent,
+  matchesRecord,
   mutantKey,
   originalCode,
   runWithRetry,
@@ -35,6 +35,7 @@ const USAGE = `Mutates the sources of libraries, and lists the mutants that thei
 
 /** Strings are mostly message texts. The compiler rejects most other mutants of these kinds. */
 const EXCLUDED = ['StringLiteral', 'OptionalChaining']
+const EQUIVALENTS = 'tooling/tasks/analysis/equivalent-mutants.json'
 /** Selects the tests for a source file, where the whole package would take too long. The first match applies. */
 const SUITES = [
   {
@@ -106,9 +107,20 @@ function findSources() {
     .toSorted()
 }
 
+function readEquivalents() {
+  const records = JSON.parse(readFileSync(join(ROOT, EQUIVALENTS), 'utf8'))
+  for (const { fileName, line } of records) {
+    const file = join(ROOT, fileName)
+    if (!existsSync(file) || !readFileSync(file, 'utf8').includes(line))
+      console.warn(`Update ${EQUIVALENTS}: ${fileName} no longer contains \`${line}\``)
+  }
+  return records
+}
+
 async function findMutants() {
   const { Instrumenter } = await import(resolveTool('@stryker-mutator/instrumenter'))
   const logger = { debug() {}, info() {}, warn: console.warn, isDebugEnabled: () => false }
+  const equivalents = readEquivalents()
   const found = []
   for (const name of findSources()) {
     const content = readFileSync(join(ROOT, name), 'utf8')
@@ -122,7 +134,8 @@ async function findMutants() {
       if (EXCLUDED.includes(mutant.mutatorName)) continue
       if (!lines.some(([first, last]) => first <= line && line <= last)) continue
       mutant.original = originalCode(content, mutant.location)
-      if (isEquivalent(content, mutant)) mutant.status = 'Ignored'
+      if (equivalents.some((record) => matchesRecord(record, content, mutant)))
+        mutant.status = 'Ignored'
       found.push(mutant)
     }
   }

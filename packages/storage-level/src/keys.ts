@@ -125,7 +125,6 @@ function numbered(prefix: number, first: number, second?: number): Uint8Array {
   const key = new Uint8Array(second === undefined ? 9 : 17)
   key[0] = prefix
   setNumber(key, 1, first)
-  // Equivalent mutant: `second !== undefined` to `true`. Writes beyond the end are ignored.
   if (second !== undefined) setNumber(key, 9, second)
   return key
 }

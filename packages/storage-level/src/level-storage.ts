@@ -200,7 +200,6 @@ async function loadOutline(database: Keyspace, writes: WriteSequence): Promise<L
     writes.readRecord(TERM_RUNS_KEY, readTermRuns),
     writes.readRecord(MEMBERSHIPS_KEY, readIndexes),
   ])
-  // Equivalent mutant: `[]` to `["Stryker was here"]`. `readEntries` uses only the terms.
   const outline = new LogOutline({ compacted, lastIndex, termRuns, memberships: [] })
   const memberships: Entry[] = []
   for (const index of indexes)

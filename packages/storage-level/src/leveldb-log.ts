@@ -39,7 +39,6 @@ export function* writesIn(bytes: Uint8Array): Generator<Uint8Array> {
     const end = fragmentEnd(bytes, at)
     if (end === null) return
     if (startsWrite(bytes, at)) fragments = []
-    // Equivalent mutant: `fitsHeader(at)` to `true`. Padding would add an empty fragment.
     if (fitsHeader(at)) fragments.push(bytes.subarray(at + HEADER_BYTES, end))
     const type = bytes[at + 6]
     if (fitsHeader(at) && (type === FULL || type === LAST)) yield Buffer.concat(fragments)

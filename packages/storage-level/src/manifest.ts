@@ -52,7 +52,6 @@ function* fieldsOf(record: Uint8Array): Generator<readonly [number, number]> {
   let at = 0
   const number = (): number => {
     let value = 0
-    // Equivalent mutant: `at < record.byteLength` to `at <= record.byteLength`. A missing byte adds 0.
     for (let unit = 1; at < record.byteLength; unit *= 128) {
       const byte = record[at++] ?? 0
       value += (byte & 127) * unit
@@ -60,7 +59,6 @@ function* fieldsOf(record: Uint8Array): Generator<readonly [number, number]> {
     }
     return value
   }
-  // Equivalent mutant: `at < record.byteLength` to `at <= record.byteLength`. Tag 0 is unknown.
   while (at < record.byteLength) {
     const tag = number()
     const kinds = FIELDS[tag]

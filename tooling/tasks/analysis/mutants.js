@@ -52,12 +52,14 @@ export function originalCode(source, { start, end }) {
   return lines.join('\n').slice(start.column)
 }
 
-/** Whether a comment directly above the mutant's line records it as equivalent. */
-export function isEquivalent(source, { location, original, replacement }) {
-  const above = source.split('\n').slice(0, location.start.line)
-  const comments = above.slice(above.findLastIndex((line) => !/^\s*\/\//.test(line)) + 1)
-  const record = `Equivalent mutant: \`${abbreviate(original)}\` to \`${abbreviate(replacement)}\``
-  return comments.some((line) => line.includes(record))
+/** Whether a record of equivalent-mutants.json describes this mutant of the file's `source`. */
+export function matchesRecord(record, source, { fileName, location, original, replacement }) {
+  return (
+    record.fileName === fileName &&
+    record.original === abbreviate(original) &&
+    record.replacement === abbreviate(replacement) &&
+    record.line === source.split('\n')[location.start.line].trim()
+  )
 }
 
 function abbreviate(code) {

@@ -3,7 +3,7 @@ import { relatedFiles } from '../analysis/affected.js'
 import { findUnreached } from '../analysis/branches.js'
 import {
   formatResults,
-  isEquivalent,
+  matchesRecord,
   originalCode,
   runWithRetry,
   sampleMutants,
@@ -67,11 +67,13 @@ test('a mutant counts as timed out only if it also exceeds a longer limit', asyn
   expect(factors[1]).toBeGreaterThan(factors[0]!)
 })
 
-test('a comment records one replacement on the next line of code as equivalent', () => {
-  const source = '// Equivalent mutant: `a < b` to `a <= b`.\n// Reason.\n  a < b\n  a < b'
-  expect(isEquivalent(source, mutant(2))).toBe(true)
-  expect(isEquivalent(source, { ...mutant(2), replacement: 'a >= b' })).toBe(false)
-  expect(isEquivalent(source, mutant(3))).toBe(false)
+test('a record of an equivalent mutant matches one replacement in one line of one file', () => {
+  const record = { fileName: 'a.ts', line: 'a < b', original: 'a < b', replacement: 'a <= b' }
+  const source = '  a < b\n  a < b || c'
+  expect(matchesRecord(record, source, mutant(0))).toBe(true)
+  expect(matchesRecord(record, source, { ...mutant(0), replacement: 'a >= b' })).toBe(false)
+  expect(matchesRecord(record, source, { ...mutant(0), fileName: 'b.ts' })).toBe(false)
+  expect(matchesRecord(record, source, mutant(1))).toBe(false)
 })
 
 test('the original code of a mutant can span lines', () => {

@@ -341,8 +341,6 @@ export class WatchHub implements Hub, Published, TaskSource {
         ? (full ??= [toEvent(change, true)])
         : (bare ??= [toEvent(change, false)])
       if (watch.collected === null) {
-        // Equivalent mutant: `stream.firstMatch === null` to `true`. A stream that is listed twice
-        // has no matches left the second time.
         if (stream.firstMatch === null) this.#matched.push(stream)
         stream.match(watch)
       }

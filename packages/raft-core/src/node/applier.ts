@@ -85,7 +85,6 @@ export class Applier<Result> {
 
   get isBehind(): boolean {
     if (this.#busy || this.#snapshots.isReadingState) return false
-    // Equivalent mutant: `this.#restoreUpTo !== null` to `false`. The snapshot ends after the applied index.
     return this.#restoreUpTo !== null || this.#raft.appliedIndex < this.#raft.applicableIndex
   }
 

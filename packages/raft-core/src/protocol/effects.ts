@@ -92,8 +92,6 @@ export function takeEffects(raft: RaftState, rest: Pick<Effects, 'peers' | 'more
     ...rest,
   }
   effects.messages = []
-  // Equivalent mutant: `effects.fetches.length > 0` to `effects.fetches.length >= 0`. The check only
-  // saves an allocation.
   if (effects.fetches.length > 0) effects.fetches = []
   if (effects.snapshots.length > 0) effects.snapshots = []
   if (effects.reads.length > 0) effects.reads = []

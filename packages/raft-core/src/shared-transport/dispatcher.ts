@@ -117,7 +117,6 @@ export class Dispatcher implements TransportHandlers {
     if (link === undefined) return
     link.outbox.acknowledge()
     this.#shared.links.switchAddress(link)
-    // Equivalent mutant: `!link.hasSent` to `false`. The check only saves a scan of all routes.
     if (!link.hasSent) return
     link.hasSent = false
     for (const route of link.routes) {

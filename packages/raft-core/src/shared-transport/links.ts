@@ -136,7 +136,6 @@ export class Links {
   unlist(id: NodeId, { address, isTrusted }: Listing): void {
     const link = this.#links.get(id)
     const listing = link?.listings.get(address)
-    // Equivalent mutant: `link === undefined || listing === undefined` to `false`. Callers remove only their own listings.
     if (link === undefined || listing === undefined) return
     if (isTrusted && --listing.trusted === 0) this.#isChanged = true
     if (--listing.count > 0) return

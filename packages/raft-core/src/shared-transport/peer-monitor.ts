@@ -54,7 +54,6 @@ export class PeerMonitor {
   noteBeat(): boolean {
     const multiple = (this.#silentBeats++ * HEARTBEAT_MS) / MIN_SILENT_MS
     this.#wasLost ||= multiple >= 1
-    // Equivalent mutant: `multiple >= 1` to `true`. No multiple of 0.2 below 1 is a power of two.
     return multiple >= 1 && Number.isInteger(Math.log2(multiple))
   }
 

@@ -62,7 +62,6 @@ export function sharedStorage(openDatabase: () => Promise<Keyspace>): SharedLeve
       if (opening === attempt) opening = null
       throw error
     })
-    // Equivalent mutant: `directory === undefined` to `false`. That happens only after closing.
     if (directory === undefined || closing !== null)
       throw new RaftError('STOPPED', 'the shared storage was disposed')
     return (opened = directory)
@@ -70,7 +69,6 @@ export function sharedStorage(openDatabase: () => Promise<Keyspace>): SharedLeve
 
   async function dispose(): Promise<void> {
     const [outcome] = await Promise.allSettled([opening])
-    // Equivalent mutant: `outcome.status === 'fulfilled'` to `true`. A rejection has no value.
     if (outcome.status === 'fulfilled') await outcome.value?.close()
   }
 

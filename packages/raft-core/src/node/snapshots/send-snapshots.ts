@@ -221,9 +221,7 @@ export class SnapshotSender {
   /** Sends the latest stored snapshot and reports the outcome to the protocol. */
   async #send(to: NodeId): Promise<void> {
     const { raft, store, retention, scheduler, ticker, options } = this.#parts
-    // Equivalent mutant: `store.newest === null` to `false`. A compacted log has a snapshot.
     const message = store.newest === null ? null : raft.announceSnapshot(to, store.newest)
-    // Equivalent mutant: `message !== null` to `true`. The caller has checked the follower's state.
     assert(message !== null, 'a follower that needs a snapshot can be sent the latest one')
     const sending: Sending = {
       position: message.meta.position,
