@@ -90,14 +90,20 @@ function users(context: ServiceContext, passwordHashes: Passwords): Record<strin
     UserChangePassword: unary(
       change(
         context,
-        async ({ name: user, password }: wire.AuthUserChangePasswordRequest, call) => ({
+        async (
+          { name: user, password, hashedPassword }: wire.AuthUserChangePasswordRequest,
+          call,
+        ) => ({
           type: 'user-change-password',
           user,
-          passwordHash: await passwordHashes.rehash(
-            password,
-            stateMachine.auth.user(user)?.passwordHash ?? null,
-            call,
-          ),
+          passwordHash:
+            password === '' && hashedPassword !== ''
+              ? Buffer.from(hashedPassword, 'base64').toString()
+              : await passwordHashes.rehash(
+                  password,
+                  stateMachine.auth.user(user)?.passwordHash ?? null,
+                  call,
+                ),
         }),
       ),
     ),

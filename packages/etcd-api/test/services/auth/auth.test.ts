@@ -1,6 +1,7 @@
 import { generateKeyPairSync, type KeyObject } from 'node:crypto'
 import { codecOf } from '@coracle/etcd-protocol'
 import { attributeCommand, type AuthRequest, encodeCommand } from '@coracle/kv-state-machine'
+import { hashSync } from 'bcryptjs'
 import { SignJWT } from 'jose'
 import { afterEach, beforeEach, describe, expect, test, vi } from 'vitest'
 import type { Call } from '../../../src/services/call/call.ts'
@@ -80,6 +81,18 @@ describe('Authenticate', () => {
     expect(await tokenOf(server.client, 'empty', '')).toMatch(/^[a-zA-Z]{16}\.\d+$/)
     await manage('Auth/UserChangePassword', { name: 'ann' })
     expect(await tokenOf(server.client, 'ann', '')).toMatch(/^[a-zA-Z]{16}\.\d+$/)
+  })
+
+  test('a password can be changed by its hash, which never leaves it empty', async () => {
+    const { manage, client } = await start()
+    const valid = btoa(hashSync('new', FAST.bcryptCost))
+    for (const hashedPassword of ['$$', btoa('not a hash'), valid]) {
+      await manage('Auth/UserChangePassword', { name: 'ann', hashedPassword })
+      expect(await outcomeOf(tokenOf(client, 'ann', ''))).toEqual(FAILED)
+    }
+    expect(await outcomeOf(tokenOf(client, 'ann', 'new'))).toBe('answered')
+    await manage('Auth/UserChangePassword', { name: 'ann', password: 'x', hashedPassword: valid })
+    expect(await outcomeOf(tokenOf(client, 'ann', 'x'))).toBe('answered')
   })
 
   test('a user created with no_password can never log in with a password', async () => {
