@@ -1,7 +1,9 @@
 import { readFile, rm, truncate, writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import type { Stored } from '@coracle/raft-core'
-import { describe, expect, test } from 'vitest'
+import { describe, expect, test, vi } from 'vitest'
+import { Disk } from '../src/disk.ts'
+import { Manifest, readManifest } from '../src/manifest.ts'
 import { ALL, batchOf, filesIn, smallStorage, testDirectory } from './support.ts'
 
 const directory = testDirectory()
@@ -227,6 +229,30 @@ describe('missing or modified files', () => {
     await writeMore()
     await writeFile(join(directory.data, name), Buffer.alloc(4_096))
     await expect(load()).rejects.toMatchObject({ code: 'CORRUPT' })
+  })
+
+  test('reports CORRUPT if the manifest omits a segment that has not been compacted', async () => {
+    await writeMore()
+    const content = (await readManifest(directory.data))!
+    const manifest = new Manifest(directory.data, content, { fsync: false })
+    await manifest.update({ segments: content.segments.slice(1) })
+    await expect(load()).rejects.toMatchObject({
+      code: 'CORRUPT',
+      message: expect.stringContaining('entry 1 is missing'),
+    })
+  })
+
+  test('reports COMPACTED if one of the segments of a read is deleted during it', async () => {
+    await writeMore()
+    await using storage = smallStorage(directory.data)
+    await storage.load()
+    using read = vi.spyOn(Disk.prototype, 'read')
+    read.mockImplementationOnce(async function (this: Disk, ...args) {
+      await storage.compact({ index: 9, term: 1 })
+      await storage.defragment()
+      return this.read(...args)
+    })
+    await expect(storage.entries(1, 11, ALL)).rejects.toMatchObject({ code: 'COMPACTED' })
   })
 
   test('reports CORRUPT for a wiped directory if createIfMissing is false', async () => {

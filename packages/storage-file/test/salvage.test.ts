@@ -35,6 +35,7 @@ test('salvage stops at a corrupt entry unless it was already applied', async () 
   )
   expect(await indexesAfter(ORIGIN)).toEqual([1, 2, 3])
   expect(await indexesAfter({ index: 4, term: 1 })).toEqual(indexes.slice(4))
+  expect(await indexesAfter({ index: 9, term: 1 })).toEqual(indexes.slice(9))
   expect(await indexesAfter({ index: 9, term: 2 })).toEqual([])
 })
 

@@ -95,3 +95,13 @@ test('rejects the directory of a LevelDB log, which could not be opened again', 
   await expect(files.names()).rejects.toMatchObject({ code: 'WRONG_STORAGE' })
   expect(await readdir(directory.root)).toEqual(['CURRENT'])
 })
+
+test('closed files cannot change a directory that they no longer lock', async () => {
+  const closed = fileStateFiles({ location: directory.data })
+  await closed.write('a', chunks('one'))
+  await closed[Symbol.asyncDispose]()
+  await expect(closed.remove('a')).rejects.toMatchObject({ code: 'STOPPED' })
+  await expect(closed.write('b', chunks('two'))).rejects.toMatchObject({ code: 'STOPPED' })
+  await using files = fileStateFiles({ location: directory.data })
+  expect(await files.names()).toEqual(['a'])
+})
