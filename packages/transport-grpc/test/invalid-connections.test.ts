@@ -1,15 +1,24 @@
 import type { OpenSnapshot } from '@coracle/raft-core'
 import { encodeMessage } from '@coracle/raft-core/codec'
 import { startSlowProxy, until } from '@coracle/tooling-test-support'
-import { Metadata, Server, ServerCredentials, type ServerDuplexStream, status } from '@grpc/grpc-js'
+import {
+  Client,
+  credentials,
+  Metadata,
+  Server,
+  ServerCredentials,
+  type ServerDuplexStream,
+  status,
+} from '@grpc/grpc-js'
 import * as fc from 'fast-check'
+import { once } from 'node:events'
 import { createServer as createHttpServer } from 'node:http'
 import { connect } from 'node:net'
 import { captureWarnings } from '@coracle/tooling-test-support/warnings'
 import { describe, expect, onTestFinished, test, vi } from 'vitest'
 import { FRAME_HEADER_BYTES, encodeFrame } from '../src/frame.ts'
 import { welcomeMetadata } from '../src/handshake.ts'
-import { type Bytes, SERVICE } from '../src/service.ts'
+import { type Bytes, MESSAGES, SERVICE } from '../src/service.ts'
 import { call, framed, hello, refusals, startNode, expectReachable } from './nodes.ts'
 
 const PURPOSES = ['messages', 'snapshot'] as const
@@ -254,6 +263,27 @@ test('a new stream replaces the previous stream from the same peer', async () =>
   })
   await until(() => a.events.length > 2)
   expect(a.events[2]).toMatchObject({ type: 'peer-connected' })
+})
+
+test('a new stream still delivers messages after the stream that it replaced has closed', async () => {
+  const node = await startNode('b')
+  const client = new Client(node.address, credentials.createInsecure(), {
+    'grpc.use_local_subchannel_pool': 1,
+  })
+  onTestFinished(() => client.close())
+  const { path, requestSerialize, responseDeserialize } = MESSAGES
+  const open = () =>
+    client
+      .makeBidiStreamRequest(path, requestSerialize, responseDeserialize, hello(), {})
+      .on('error', () => {})
+      .resume()
+  const first = open()
+  await once(first, 'metadata')
+  const second = open()
+  await once(first, 'error')
+  second.end(framed(encodeMessage({ type: 'timeout-now', from: 'x', to: 'b', term: 1 })))
+  await once(second, 'status')
+  expect(node.received).toMatchObject([{ type: 'timeout-now' }])
 })
 
 test('limits the send queue to maxQueuedBytes when the peer stops reading', async () => {

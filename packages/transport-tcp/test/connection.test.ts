@@ -2,6 +2,8 @@ import { Socket } from 'node:net'
 import { Duplex } from 'node:stream'
 import { expect, onTestFinished, test, vi } from 'vitest'
 import { Connection, HangUp } from '../src/connection.ts'
+import { MAGIC } from '../src/frame.ts'
+import { framed } from './nodes.ts'
 
 test('the keepalive timeout is suspended while backpressure pauses the connection', () => {
   vi.useFakeTimers()
@@ -27,3 +29,12 @@ test.each(['ECONNRESET', 'EPIPE', 'ECONNABORTED'])(
     expect(await new Promise((resolve) => connection.onClosed(resolve))).toBeInstanceOf(HangUp)
   },
 )
+
+test('a frame that arrives together with a rejected frame is not delivered', () => {
+  const socket = new Socket()
+  const connection = new Connection(socket, { keepaliveMs: 60_000, handshakeTimeoutMs: 60_000 })
+  const reject = vi.fn(() => connection.destroy(new Error('rejected')))
+  connection.onPayload(reject)
+  socket.emit('data', Buffer.concat([MAGIC, framed(Uint8Array.of(1)), framed(Uint8Array.of(2))]))
+  expect(reject).toHaveBeenCalledExactlyOnceWith(Uint8Array.of(1))
+})

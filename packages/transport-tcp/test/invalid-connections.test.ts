@@ -316,7 +316,18 @@ describe('a connection', () => {
   })
 })
 
-test('rejects a snapshot that is shorter than its end frame states', async () => {
+test.each([
+  [
+    'is shorter than its end frame states',
+    [encodeEnd(9)],
+    'incomplete snapshot: received 2 of 9 bytes',
+  ],
+  [
+    'continues after its end frame',
+    [encodeEnd(2), framed(Uint8Array.of(CHUNK, 7))],
+    'data after the end frame of a snapshot',
+  ],
+])('rejects a snapshot that %s', async (_, lastFrames, why) => {
   const meta = {
     position: { term: 1, index: 1 },
     membership: { voters: [], outgoing: [], learners: [], peers: [], removed: [] },
@@ -330,9 +341,9 @@ test('rejects a snapshot that is shorter than its end frame states', async () =>
   socket.write(framed(encodeMessage(message)))
   socket.write(encodeStart(0))
   socket.write(framed(Uint8Array.of(CHUNK, 7, 7)))
-  socket.end(encodeEnd(9))
+  socket.end(Buffer.concat(lastFrames))
   await closed
-  expect(refusals(node)).toEqual(['incomplete snapshot: received 2 of 9 bytes'])
+  expect(refusals(node)).toEqual([why])
 })
 
 describe('the send queue for a peer that does not read', () => {
