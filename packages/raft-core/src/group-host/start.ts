@@ -1,9 +1,9 @@
 import { wrongType } from '../checks.ts'
 import { checkHostOptions, processesFrom } from './calls/arguments.ts'
-import { methodsOf } from './calls/methods.ts'
+import { methodsOf } from './api/methods.ts'
 import type { GroupHostOptions, HostedGroup, RunningGroupHost } from './contract.ts'
 import { Host } from './host.ts'
-import { findOwner } from './older-releases/stored-records.ts'
+import { findOwner } from './replicas/stored-records.ts'
 
 /**
  * Starts the host of a process. Resolves once it accepts connections. The groups in its directory start

@@ -8,7 +8,7 @@ import {
   isSuperseded,
 } from '../../src/group-host/rules/identity.ts'
 import { leaderPriorityOf } from '../../src/group-host/replicas/leader-priority.ts'
-import { isAhead, isQuorum, membersOf, type View } from '../../src/group-host/rules/view.ts'
+import { isAhead, isQuorum, membersOf, type View } from '../../src/group-host/view.ts'
 import { view } from './reports.ts'
 
 /** Releases 0.7 and 0.8 store no identity. */

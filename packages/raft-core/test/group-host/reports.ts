@@ -2,7 +2,7 @@
 import type { Poll } from '../../src/group-host/rules/poll.ts'
 import { NO_RECORD } from '../../src/group-host/rules/records.ts'
 import type { ReplicaState, Report } from '../../src/group-host/rules/reports.ts'
-import type { View } from '../../src/group-host/rules/view.ts'
+import type { View } from '../../src/group-host/view.ts'
 import type { Peer } from '../../src/types.ts'
 
 export const peersOf = (ids: Iterable<string>): Peer[] =>

@@ -8,11 +8,10 @@ import type { NodeId } from '../../types.ts'
 import { nextTurn } from '../../waiting.ts'
 import type { HostContext } from '../context.ts'
 import type { HostedGroup } from '../contract.ts'
-import { positionsFromReports } from '../older-releases/fallbacks.ts'
 import type { Requests } from '../peers/requests.ts'
 import type { Replicas } from '../replicas/replicas.ts'
 import type { Summary } from '../replicas/unloaded-records.ts'
-import type { ReplicaPosition } from '../rules/position.ts'
+import { positionIn, type ReplicaPosition } from '../rules/position.ts'
 
 /** The regular check covers an outage that was too short to be noticed. */
 const MIN_INTERVAL_MS = 60_000
@@ -128,11 +127,22 @@ export class PositionCheck<Group extends HostedGroup> {
     return true
   }
 
+  /** Release 0.8 ignores `positions`. It unloads nothing, so its reports have the same information. */
   async #chooseCall(process: NodeId): Promise<Query> {
     const query: Query = (names) => this.#requests.call(process, 'positions', [ANY_GROUP, names])
     if ((await query([])) !== null) return query
-    return (names) =>
-      positionsFromReports(this.#requests, process, names, (name) => this.#replicas.reportOn(name))
+    return async (names) => {
+      const exchanges = names.map((name) =>
+        this.#requests.call(process, 'exchange', [
+          name,
+          { ...this.#replicas.reportOn(name), isPassive: true },
+        ]),
+      )
+      const reports = await Promise.all(exchanges)
+      return reports.every((report) => report !== null)
+        ? reports.map((report) => positionIn(report, false))
+        : null
+    }
   }
 
   *#batches(): Generator<Batch> {

@@ -18,7 +18,7 @@ import { hasIdentity, identityOf, isSuperseded } from '../rules/identity.ts'
 import { findLeader, latestView, type Poll, silentIn } from '../rules/poll.ts'
 import { asRemoved } from '../rules/records.ts'
 import { isElecting, liveView } from '../rules/reports.ts'
-import { isAhead, isQuorum, type View } from '../rules/view.ts'
+import { isAhead, isQuorum, type View } from '../view.ts'
 
 /** Takes the next step that `poll` allows. */
 export async function planRebuild<Group extends HostedGroup>(

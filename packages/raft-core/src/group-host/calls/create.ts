@@ -16,7 +16,7 @@ import {
 import { checkClaims, type Poll, silenceError, silentIn } from '../rules/poll.ts'
 import { asRemoved, type LoadedRecord, type NewRecord } from '../rules/records.ts'
 import { hasMembers, liveView, type ReplicaState } from '../rules/reports.ts'
-import { membersOf, viewOf } from '../rules/view.ts'
+import { membersOf, viewOf } from '../view.ts'
 import { type Operation, runningGroup } from './operation.ts'
 
 export async function createGroup<Group extends HostedGroup>(

@@ -26,7 +26,7 @@ import {
   withTombstone,
 } from '../rules/records.ts'
 import { allViews, liveView, type Report } from '../rules/reports.ts'
-import { generationAmong, type View } from '../rules/view.ts'
+import { generationAmong, type View } from '../view.ts'
 
 export async function deleteGroup<Group extends HostedGroup>(
   operation: Operation<Group>,

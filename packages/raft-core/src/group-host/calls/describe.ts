@@ -3,7 +3,7 @@ import type { GroupDescription, HostedGroup } from '../contract.ts'
 import { identityOf } from '../rules/identity.ts'
 import type { Operation } from './operation.ts'
 import { checkAllReplied, findGroup, findLeader, latestView, type Poll } from '../rules/poll.ts'
-import { membersOf, type View } from '../rules/view.ts'
+import { membersOf, type View } from '../view.ts'
 
 /** Finds a group and its leader's process. A replica that knows its leader needs no poll. */
 export async function locateGroup<Group extends HostedGroup>(

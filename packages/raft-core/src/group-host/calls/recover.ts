@@ -12,7 +12,7 @@ import { afterEffect } from '../rules/effects.ts'
 import { type Operation, runningGroup } from './operation.ts'
 import { checkAllReplied, checkClaims, type Poll } from '../rules/poll.ts'
 import { liveView, type Report } from '../rules/reports.ts'
-import { isAhead, isQuorum, type View } from '../rules/view.ts'
+import { isAhead, isQuorum, type View } from '../view.ts'
 
 export interface Survivor {
   readonly process: NodeId

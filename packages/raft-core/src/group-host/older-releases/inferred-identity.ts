@@ -3,7 +3,7 @@
  * the cluster id, the members and the terms. Only identity.ts uses this file.
  */
 import { RECOVERY_TERM_STEP } from '../../protocol/removal.ts'
-import type { View } from '../rules/view.ts'
+import type { View } from '../view.ts'
 
 /**
  * Whether what is known about `other` also concerns `own`. A recovery keeps the cluster id, but starts a

@@ -3,8 +3,10 @@ import { RaftError } from '../../errors.ts'
 import type { SharedState } from '../../shared-transport/group-transport.ts'
 import { parseReplicaId, processOf } from '../../shared-transport/replica-id.ts'
 import type { NodeId, Position } from '../../types.ts'
-import type { GroupRecord } from '../rules/records.ts'
-import type { View } from '../rules/view.ts'
+import type { View } from '../view.ts'
+
+/** The record of a replica that was created without a host, or by a peer that has none. */
+export const WITHOUT_HOST = { generation: 0, state: 'live', predatesHost: true } as const
 
 /** Whether the process was last seen with release 0.7, or with only a shared transport. */
 export function isWithoutHost({ links }: SharedState, process: NodeId): boolean {
@@ -28,7 +30,7 @@ export function checkGenerations(shared: SharedState, ids: readonly NodeId[]): v
  * must then not help to elect a leader that lacks its entries.
  */
 export function mayHaveVotedWithoutHost(
-  sender: GroupRecord,
+  sender: { readonly predatesHost?: boolean | undefined },
   group: View,
   generation: number,
 ): boolean {

@@ -8,7 +8,7 @@ import type { Move } from '../contract.ts'
 import { isWithoutHost } from '../older-releases/older-peers.ts'
 import type { ReplicaPosition } from '../rules/position.ts'
 import type { Report } from '../rules/reports.ts'
-import type { View } from '../rules/view.ts'
+import type { View } from '../view.ts'
 
 export interface MoveRequest extends Move {
   /** The caller repeats a request with the same id until it has the outcome. */

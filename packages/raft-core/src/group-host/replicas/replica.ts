@@ -23,7 +23,7 @@ import {
   type NewRecord,
 } from '../rules/records.ts'
 import type { ReplicaState, Report } from '../rules/reports.ts'
-import { type View, viewOf } from '../rules/view.ts'
+import { type View, viewOf } from '../view.ts'
 import { Run, type StartHints } from './run.ts'
 import { readStoredView } from './stored-view.ts'
 

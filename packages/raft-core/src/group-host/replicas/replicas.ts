@@ -6,9 +6,7 @@ import { AbortScope, nextTurn, sleep } from '../../waiting.ts'
 import { inGroup } from '../../warnings.ts'
 import type { HostContext } from '../context.ts'
 import type { HostedGroup } from '../contract.ts'
-import { joinWithoutHost } from '../older-releases/fallbacks.ts'
-import { isWithoutHost } from '../older-releases/older-peers.ts'
-import { recordOf } from '../older-releases/stored-records.ts'
+import { isWithoutHost, WITHOUT_HOST } from '../older-releases/older-peers.ts'
 import type { Patience, Requests } from '../peers/requests.ts'
 import { applyEvidence, listedGeneration } from '../rules/evidence.ts'
 import { isSameGroup, isSuperseded } from '../rules/identity.ts'
@@ -22,9 +20,10 @@ import {
   NO_RECORD,
 } from '../rules/records.ts'
 import { hasEnded, hasNoWrites, liveView, type Report, reportedPeers } from '../rules/reports.ts'
-import { isQuorum, membersOf } from '../rules/view.ts'
+import { isQuorum, membersOf } from '../view.ts'
 import { leaderPriorityOf } from './leader-priority.ts'
 import { Replica } from './replica.ts'
+import { recordOf } from './stored-records.ts'
 import { UnloadedRecords } from './unloaded-records.ts'
 
 /** How long a report waits for its replica to start, which shows the replica's members. */
@@ -399,6 +398,14 @@ export class Replicas<Group extends HostedGroup> {
       onRollback(inGroup(name, 'its leader has replicated entries to it, but it has no replica'))
     else if (!isWithoutHost(this.#context.shared, from)) spawn(name, this.exchange(name, from))
     // Without a host, the sender cannot check this directory, so its message must rule out earlier votes.
-    else if (mayCreate && generation === 0) spawn(name, this.change(name, joinWithoutHost))
+    else if (mayCreate && generation === 0) spawn(name, this.#joinWithoutHost(name))
+  }
+
+  #joinWithoutHost(name: string): Promise<void> {
+    return this.change(name, async (replica) => {
+      if (replica.record.generation >= 0) return
+      await replica.create(WITHOUT_HOST)
+      replica.start()
+    })
   }
 }

@@ -5,7 +5,7 @@ import { storedMemberships } from '../../node/initial-membership.ts'
 import { CLUSTER_ID_INDEX } from '../../protocol/cluster-id.ts'
 import type { Membership, NodeId, Position } from '../../types.ts'
 import type { Report } from '../rules/reports.ts'
-import { type View, viewOf } from '../rules/view.ts'
+import { type View, viewOf } from '../view.ts'
 
 /**
  * Reads the view of a stopped replica, and closes the storage. `known` supplies the identity, and a

@@ -2,7 +2,7 @@ import { processOf } from '../../shared-transport/replica-id.ts'
 import type { NodeId } from '../../types.ts'
 import { positionOf } from '../rules/position.ts'
 import type { UnloadedRecord } from '../rules/records.ts'
-import { membersOf } from '../rules/view.ts'
+import { membersOf } from '../view.ts'
 
 /** Shared by all groups whose members have the same node ids, and that agree in `needsLeader`. */
 interface Placement {

@@ -25,7 +25,7 @@ import {
   type Report,
   reportedPeers,
 } from './reports.ts'
-import { generationAmong, isAhead, membersOf, type View } from './view.ts'
+import { generationAmong, isAhead, membersOf, type View } from '../view.ts'
 
 /** The process that has received a report. */
 interface Receiver {

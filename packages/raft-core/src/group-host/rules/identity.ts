@@ -10,7 +10,7 @@ import {
   inferIsSameGroup,
   inferIsSuperseded,
 } from '../older-releases/inferred-identity.ts'
-import type { View } from './view.ts'
+import type { View } from '../view.ts'
 
 const MAX_ANCESTORS = 8
 

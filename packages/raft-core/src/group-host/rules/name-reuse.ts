@@ -13,7 +13,7 @@ import {
   type ReplicaState,
   type Report,
 } from './reports.ts'
-import { generationAmong, type View } from './view.ts'
+import { generationAmong, type View } from '../view.ts'
 
 /** A replica without a membership counts only if it knows that its group has committed an entry. */
 export function usesName(report: Report | null): report is Report {

@@ -5,7 +5,7 @@ import type { NodeId } from '../../types.ts'
 import { hasIdentity, identityOf, isSameGroup, isSuperseded } from './identity.ts'
 import { isDeletedIn } from './records.ts'
 import { allViews, hasEnded, liveView, type Report } from './reports.ts'
-import { isAhead, isQuorum, membersOf, type View } from './view.ts'
+import { isAhead, isQuorum, membersOf, type View } from '../view.ts'
 
 /** The reports of the processes in `peers`. Null if a process has not replied. Any other process is lost. */
 export type Poll = ReadonlyMap<NodeId, Report | null>

@@ -1,5 +1,5 @@
 import { liveView, type Report } from './reports.ts'
-import type { View } from './view.ts'
+import type { View } from '../view.ts'
 
 /**
  * A replica's cluster and last entry. True if the replica is about to start, false if it was deleted or removed, and

@@ -3,7 +3,7 @@ import { assert } from '../../errors.ts'
 import type { NodeId, Peer, Term } from '../../types.ts'
 import type { Move } from '../contract.ts'
 import { isSameGroup } from './identity.ts'
-import { generationAmong, type View } from './view.ts'
+import { generationAmong, type View } from '../view.ts'
 
 /** A deleted group. */
 export interface Tombstone extends View {

@@ -2,7 +2,7 @@
 import type { NodeId, Peer, Position, Term } from '../../types.ts'
 import { withIndex } from '../older-releases/older-peers.ts'
 import type { GroupRecord } from './records.ts'
-import type { View } from './view.ts'
+import type { View } from '../view.ts'
 
 /** The state of a replica's node. */
 export interface ReplicaState {

@@ -1,6 +1,6 @@
 /** What one replica knows about its group. Views are stored and sent as JSON. */
-import { parseReplicaId } from '../../shared-transport/replica-id.ts'
-import type { ClusterId, LogIndex, Membership, NodeId, Position, Term } from '../../types.ts'
+import { parseReplicaId } from '../shared-transport/replica-id.ts'
+import type { ClusterId, LogIndex, Membership, NodeId, Position, Term } from '../types.ts'
 
 /** The optional fields are absent in the data and the messages of release 0.8. */
 export interface View {

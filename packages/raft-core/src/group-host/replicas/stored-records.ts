@@ -2,6 +2,7 @@
 import type { CatalogEntry, GroupDisk } from '../../contracts/group-catalog.ts'
 import { processOf } from '../../shared-transport/replica-id.ts'
 import type { NodeId } from '../../types.ts'
+import { WITHOUT_HOST } from '../older-releases/older-peers.ts'
 import {
   asLoaded,
   asRemoved,
@@ -10,15 +11,14 @@ import {
   withTombstone,
 } from '../rules/records.ts'
 
-/** A group that was created or deleted without a host has no record. */
-const WITHOUT_HOST: GroupRecord = { generation: 0, state: 'live', deleted: [], predatesHost: true }
-
 /** A replica counts as unloaded only if it was unloaded in `epoch`. */
 export function recordOf(
   { record, hasStorage }: CatalogEntry,
   epoch: number | undefined,
 ): GroupRecord {
-  const stored = record === null ? WITHOUT_HOST : parseRecord(record)
+  // A group that was created or deleted without a host has no record.
+  const stored: GroupRecord =
+    record === null ? { ...WITHOUT_HOST, deleted: [] } : parseRecord(record)
   if (!hasStorage || stored.state === 'gone') return asRemoved(stored)
   if (stored.state === 'importing') return stored
   // Release 0.9 could begin to recover a replica without loading it.

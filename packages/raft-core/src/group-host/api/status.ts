@@ -9,7 +9,7 @@ import {
   needsRebuild,
   type UnloadedRecord,
 } from '../rules/records.ts'
-import { isQuorum, membersOf } from '../rules/view.ts'
+import { isQuorum, membersOf } from '../view.ts'
 
 /** A request makes loading routine, so an up-to-date replica has this long to settle, or to close. */
 const LOAD_MS = 2_000

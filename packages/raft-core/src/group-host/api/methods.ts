@@ -18,14 +18,14 @@ import {
   moveFrom,
   optionsFrom,
   processesFrom,
-} from './arguments.ts'
-import { backUpGroup, restoreGroup } from './backup.ts'
-import { createGroup } from './create.ts'
-import { deleteGroup } from './delete.ts'
-import { describeGroup } from './describe.ts'
+} from '../calls/arguments.ts'
+import { backUpGroup, restoreGroup } from '../calls/backup.ts'
+import { createGroup } from '../calls/create.ts'
+import { deleteGroup } from '../calls/delete.ts'
+import { describeGroup } from '../calls/describe.ts'
 import { hostMetrics } from './metrics.ts'
-import type { Operation } from './operation.ts'
-import { recoverGroup } from './recover.ts'
+import type { Operation } from '../calls/operation.ts'
+import { recoverGroup } from '../calls/recover.ts'
 import { statusOf } from './status.ts'
 
 export function methodsOf<Group extends HostedGroup>(host: Host<Group>): RunningGroupHost<Group> {
