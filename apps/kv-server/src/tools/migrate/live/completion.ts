@@ -91,19 +91,8 @@ async function checkEndpointStopped(
 ): Promise<string | null> {
   const answer = await fetchStatus(url, from)
   if (answer instanceof ClientError)
-    return isRefusedEverywhere(answer) ? null : `${url}: ${answer.message}`
+    return /ECONNREFUSED|ENOENT/.test(answer.message) ? null : `${url}: ${answer.message}`
   return answer.clusterId.toString(16) === source ? `${url} answers` : null
-}
-
-/** Precedes each address's reason in a connection error. Node.js may append ` - Local (ADDRESS)`. */
-const REASON_SEPARATOR = /(?<! - Local) \(|; /
-/** `localhost` can resolve to ::1 on a machine without IPv6, where nothing listens either. */
-const NOT_LISTENING = /ECONNREFUSED|ENOENT|(?:EADDRNOTAVAIL|EAFNOSUPPORT|ENETUNREACH) ::1:/
-
-/** One name can stand for several members, so one refusal does not prove that all are stopped. */
-function isRefusedEverywhere({ message }: ClientError): boolean {
-  const [, ...reasons] = message.split(REASON_SEPARATOR)
-  return reasons.length > 0 && reasons.every((reason) => NOT_LISTENING.test(reason))
 }
 
 /**
