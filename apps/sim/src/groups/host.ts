@@ -222,7 +222,7 @@ export class Host extends SimulatedHost<RunningGroupHost<Replica>, World> {
     return { directory: this.copyDirectory(), stored: structuredClone(this.stored) }
   }
 
-  /** Sets `allowRollback` until the status says that it can be removed, or permanently to a label. */
+  /** Sets `allowRollback` until all peers have connected, or permanently to a label. */
   startFromCopy({ directory, stored }: Copy): void {
     this.directory = directory
     this.stored.clear()

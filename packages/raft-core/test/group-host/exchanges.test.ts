@@ -868,6 +868,14 @@ describe('an old copy', () => {
     expect(hosts.warnings).toHaveLength(1)
   })
 
+  test('loads an unloaded group that was recovered without it', async () => {
+    const { b, own } = await startMember('abc', ROLLBACK)
+    b.report = stopped({ ...own, id: 'recovered', ancestors: [own.id!] }, { unloadedIn: 1 })
+    b.received.length = 0
+    await pass(5_000)
+    expect(b.received.some(({ isPassive }) => isPassive !== true)).toBe(true)
+  })
+
   test('warns if the members of its recovered group cannot be restored', async () => {
     const { hosts, a, b } = await startMember('abc', ROLLBACK)
     b.report = stopped(view('b', { cluster: 2 }))

@@ -50,6 +50,11 @@ export async function planRebuild<Group extends HostedGroup>(
 
 /** Whether a replica that is not rolled back must start or campaign before the rebuild can continue. */
 function awaitsIntactReplicas(view: View, poll: Poll): boolean {
+  // An old copy yields to a recovered group only once that group has a leader.
+  for (const report of poll.values()) {
+    const other = liveView(report)
+    if (report && other && isElecting(report) && isSuperseded(view, other)) return true
+  }
   const intact = survivorsOf(view, poll).filter(({ report }) => isElecting(report))
   const canElect = isQuorum(latestView(view, poll), (id) => intact.some((each) => each.id === id))
   return canElect || (intact.length > 0 && silentIn(poll).length === 0)
