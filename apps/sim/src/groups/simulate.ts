@@ -70,13 +70,17 @@ async function operate(world: World): Promise<void> {
   await awaitConvergence(deployment)
   for (let left = outages; left > 0; left--) {
     if (hosts[0]?.mayUnload) await world.clock.sleep(random.next() * 6_000)
-    if (left === 1 && random.chance(0.3)) await loseDirectory(deployment)
-    else if (left === 1 && random.chance(0.3)) await forgetAllowRollback(deployment)
-    else await injectOutage(deployment)
+    await (left === 1 ? drawLastFault(world) : injectOutage)(deployment)
     await awaitConvergence(deployment)
   }
   await awaitRest(deployment)
   await Promise.all(Array.from(groups, (group) => group.use((invariants) => invariants.finish())))
+}
+
+/** The first two faults change the deployment permanently. */
+function drawLastFault({ random }: World): (deployment: Deployment) => Promise<void> {
+  if (random.chance(0.3)) return loseDirectory
+  return random.chance(0.3) ? forgetAllowRollback : injectOutage
 }
 
 /** Creates a group and changes it. Each change happens under load, or while it is idle. */
