@@ -79,6 +79,9 @@ async function checkStopped(from: Access, { source, sourceUrls }: TargetState): 
     )
 }
 
+/** Matches only the first address of a connection attempt, so a later refusal cannot hide its timeout. */
+const REFUSED = /\(connect (?:ECONNREFUSED|ENOENT)/
+
 /**
  * Checks that no member of the source cluster is running at `url`. Returns null if the connection
  * is refused or a different cluster responds, and an error message otherwise. A timeout counts as
@@ -91,7 +94,7 @@ async function checkEndpointStopped(
 ): Promise<string | null> {
   const answer = await fetchStatus(url, from)
   if (answer instanceof ClientError)
-    return /ECONNREFUSED|ENOENT/.test(answer.message) ? null : `${url}: ${answer.message}`
+    return REFUSED.test(answer.message) ? null : `${url}: ${answer.message}`
   return answer.clusterId.toString(16) === source ? `${url} answers` : null
 }
 
