@@ -10,7 +10,7 @@ export class Addresses {
   readonly #failed = new Set<string>()
   /** Addresses from the latest lookup that have not failed. */
   #remaining: readonly string[] = []
-  /** Addresses passed to the most recent socket. */
+  /** The remaining addresses that were passed to the most recent socket. */
   #offered: readonly string[] = []
 
   get hasFailures(): boolean {
@@ -22,10 +22,11 @@ export class Addresses {
     this.#offered = []
     dns.lookup(host, { ...options, all: true }, (error, found) => {
       if (error) return respond(error, [])
-      if (found.every(({ address }) => this.#failed.has(address))) this.#failed.clear()
-      const usable = found.filter(({ address }) => !this.#failed.has(address))
+      const untried = found.filter(({ address }) => !this.#failed.has(address))
+      // If all have failed, this is the last attempt. Starting over could loop while DNS results change.
+      const usable = untried.length > 0 ? untried : found
       const [first] = usable
-      this.#remaining = usable.map(({ address }) => address)
+      this.#remaining = untried.map(({ address }) => address)
       this.#offered = options.all ? this.#remaining : this.#remaining.slice(0, 1)
       if (options.all || first === undefined) respond(null, usable)
       else respond(null, first.address, first.family)
