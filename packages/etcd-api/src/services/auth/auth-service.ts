@@ -98,7 +98,7 @@ function users(context: ServiceContext, passwordHashes: Passwords): Record<strin
           user,
           passwordHash:
             password === '' && hashedPassword !== ''
-              ? Buffer.from(hashedPassword, 'base64').toString()
+              ? passwordHashes.decodeHash(hashedPassword)
               : await passwordHashes.rehash(
                   password,
                   stateMachine.auth.user(user)?.passwordHash ?? null,

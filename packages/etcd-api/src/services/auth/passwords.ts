@@ -6,6 +6,7 @@
 import { createRequire } from 'node:module'
 import { isAbsolute } from 'node:path'
 import { Worker } from 'node:worker_threads'
+import { Code } from '@coracle/etcd-protocol'
 import type { Cancellable } from '../call/call.ts'
 import * as errors from '../../protocol/errors.ts'
 
@@ -17,6 +18,8 @@ export interface Passwords extends AsyncDisposable {
    * their user's hash changes. The duration does not reveal whether the password matches.
    */
   rehash(password: string, current: string | null, call: Cancellable): Promise<string>
+  /** Decodes a request's `hashedPassword`. Throws if it is malformed or too costly to verify. */
+  decodeHash(base64: string): string
   /**
    * Verifies a password. Pass a null hash for an unknown user: the result is false, but the check
    * takes just as long.
@@ -36,6 +39,14 @@ export function passwords(options: PasswordsOptions): Passwords {
 
 /** bcrypt truncates longer passwords. */
 const MAX_PASSWORD_BYTES = 72
+
+const HASH_FORM = /^\$2[aby]\$\d\d\$[./A-Za-z\d]{53}$/
+const MIN_COST = 4
+/**
+ * Limits a client's hash, unless the configured cost is higher. All logins share one thread, which
+ * this cost occupies for about a second, and a cost of 31 for days.
+ */
+const MAX_CLIENT_COST = 14
 
 /**
  * The worker's source code. It is inlined, because a separate file would have different paths
@@ -90,6 +101,18 @@ class BcryptThread implements Passwords {
     const hash = await this.hash(password, call)
     if (current === null || costOf(current) !== costOf(hash)) return hash
     return (await this.matches(password, current, call)) ? current : hash
+  }
+
+  decodeHash(base64: string): string {
+    // Hashes from shell pipelines often end with a newline.
+    const hash = Buffer.from(base64, 'base64').toString().trimEnd()
+    const cost = Number(costOf(hash))
+    const maxCost = Math.max(MAX_CLIENT_COST, this.#options.cost)
+    if (HASH_FORM.test(hash) && cost >= MIN_COST && cost <= maxCost) return hash
+    throw errors.refusal(
+      Code.INVALID_ARGUMENT,
+      `auth: nothing was changed: hashedPassword must be a base64-encoded bcrypt hash with a cost of ${MIN_COST} to ${maxCost}`,
+    )
   }
 
   async matches(password: string, hash: string | null, call: Cancellable): Promise<boolean> {

@@ -86,13 +86,25 @@ describe('Authenticate', () => {
   test('a password can be changed by its hash, which never leaves it empty', async () => {
     const { manage, client } = await start()
     const valid = btoa(hashSync('new', FAST.bcryptCost))
-    for (const hashedPassword of ['$$', btoa('not a hash'), valid]) {
+    for (const hashedPassword of [valid, btoa(`${atob(valid)}\n`)]) {
       await manage('Auth/UserChangePassword', { name: 'ann', hashedPassword })
       expect(await outcomeOf(tokenOf(client, 'ann', ''))).toEqual(FAILED)
     }
     expect(await outcomeOf(tokenOf(client, 'ann', 'new'))).toBe('answered')
     await manage('Auth/UserChangePassword', { name: 'ann', password: 'x', hashedPassword: valid })
     expect(await outcomeOf(tokenOf(client, 'ann', 'x'))).toBe('answered')
+  })
+
+  test('a malformed or too costly hash is rejected, and the password stays', async () => {
+    const { manage, client } = await start()
+    const hash = hashSync('new', 4)
+    const withCost = (cost: string) => btoa(hash.replace('04', cost))
+    for (const hashedPassword of [hash, '$$', btoa('not a hash'), withCost('03'), withCost('15')]) {
+      const changed = manage('Auth/UserChangePassword', { name: 'ann', hashedPassword })
+      expect(await outcomeOf(changed)).toMatchObject({ code: 3 })
+    }
+    expect(await outcomeOf(tokenOf(client, 'ann'))).toBe('answered')
+    await manage('Auth/UserChangePassword', { name: 'ann', hashedPassword: withCost('14') })
   })
 
   test('a user created with no_password can never log in with a password', async () => {
