@@ -59,12 +59,23 @@ function toggles(context: ServiceContext, passwordHashes: Passwords): Record<str
 
 function users(context: ServiceContext, passwordHashes: Passwords): Record<string, Method> {
   const { stateMachine } = context.options
+
+  async function hashToStore(
+    { password, hashedPassword }: wire.AuthUserAddRequest | wire.AuthUserChangePasswordRequest,
+    current: string | null,
+    call: Cancellable,
+  ): Promise<string> {
+    if (password === '' && hashedPassword !== '') return passwordHashes.decodeHash(hashedPassword)
+    return passwordHashes.rehash(password, current, call)
+  }
+
   return {
     UserAdd: unary(
-      change(context, async ({ name: user, password, options }: wire.AuthUserAddRequest, call) => {
+      change(context, async (request: wire.AuthUserAddRequest, call) => {
+        const { name: user, options } = request
         if (user === '') throw errors.userEmpty
         const noPassword = options?.no_password === true
-        const passwordHash = noPassword ? '' : await passwordHashes.hash(password, call)
+        const passwordHash = noPassword ? '' : await hashToStore(request, null, call)
         return { type: 'user-add', user, passwordHash, noPassword }
       }),
     ),
@@ -88,24 +99,11 @@ function users(context: ServiceContext, passwordHashes: Passwords): Record<strin
       })),
     ),
     UserChangePassword: unary(
-      change(
-        context,
-        async (
-          { name: user, password, hashedPassword }: wire.AuthUserChangePasswordRequest,
-          call,
-        ) => ({
-          type: 'user-change-password',
-          user,
-          passwordHash:
-            password === '' && hashedPassword !== ''
-              ? passwordHashes.decodeHash(hashedPassword)
-              : await passwordHashes.rehash(
-                  password,
-                  stateMachine.auth.user(user)?.passwordHash ?? null,
-                  call,
-                ),
-        }),
-      ),
+      change(context, async (request: wire.AuthUserChangePasswordRequest, call) => {
+        const current = stateMachine.auth.user(request.name)?.passwordHash ?? null
+        const passwordHash = await hashToStore(request, current, call)
+        return { type: 'user-change-password', user: request.name, passwordHash }
+      }),
     ),
     UserGrantRole: unary(
       change(context, ({ user, role }: wire.AuthUserGrantRoleRequest) => ({

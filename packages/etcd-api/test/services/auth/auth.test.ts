@@ -95,6 +95,13 @@ describe('Authenticate', () => {
     expect(await outcomeOf(tokenOf(client, 'ann', 'x'))).toBe('answered')
   })
 
+  test('a user who is added with a hash does not get an empty password', async () => {
+    const { manage, client } = await start()
+    await manage('Auth/UserAdd', { name: 'bob', hashedPassword: btoa(hashSync('bob', 4)) })
+    expect(await outcomeOf(tokenOf(client, 'bob', ''))).toEqual(FAILED)
+    expect(await outcomeOf(tokenOf(client, 'bob'))).toBe('answered')
+  })
+
   test('a malformed or too costly hash is rejected, and the password stays', async () => {
     const { manage, client } = await start()
     const hash = hashSync('new', 4)
