@@ -134,11 +134,13 @@ async function findFault(
   call: Call,
 ): Promise<string> {
   const excluded = query.getAll('exclude')
-  const alarm = listAlarms(context).find((each) => !excluded.includes(each))
+  const needsQuorum = !isSerializable(query)
+  // A starting member may have replayed an alarm, but not yet the entry that disarmed it.
+  const alarms = needsQuorum || context.initialSync.isDone ? listAlarms(context) : []
+  const alarm = alarms.find((each) => !excluded.includes(each))
   if (alarm !== undefined) return `ALARM ${alarm}`
   const fault = await diskHealth(context, call)
   if (fault !== null) return `DISK ERROR:${fault}`
-  const needsQuorum = !isSerializable(query)
   if (needsQuorum && context.leadership.leader === null) return 'RAFT NO LEADER'
   const problem =
     (needsQuorum ? await linearizableRead(context, call) : null) ??

@@ -176,6 +176,17 @@ describe('a member that has not caught up', () => {
     expect(response.status).toBe(status)
   })
 
+  test('does not fail its liveness probe for an alarm that may have been disarmed', async () => {
+    const member = await restarted({ listenMetrics: ['127.0.0.1:0'] })
+    const url = `http://${member.server.metricsAddresses[0]}/health?serializable=true`
+    const probe = async () => (await fetch(url)).json()
+    const alarm = { memberId: 'a', type: 'no-space' } as const
+    apply(member, [encodeCommand({ type: 'alarm', request: { action: 'raise', alarm } })])
+    expect(await probe()).toMatchObject({ health: 'true' })
+    member.node.release()
+    await expect.poll(probe).toMatchObject({ reason: 'ALARM NOSPACE' })
+  })
+
   test('authorizes a snapshot only after it has caught up', async () => {
     const member = await restarted()
     const outcome = outcomeOf(member.client.stream('Maintenance/Snapshot'))
