@@ -325,6 +325,8 @@ export class Host extends SimulatedHost<RunningGroupHost<Replica>, World> {
         world.record('warning', `${id}: ${message}`)
         const [, blocked] = BLOCKED_REBUILD.exec(message) ?? []
         if (blocked !== undefined) this.blockedRebuilds.add(blocked)
+        // The operator restarts the next process in the middle of a rebuild.
+        if (this.forgottenRollback === true && message.includes('not restored after')) return
         if (isHarsh && CONFLICT_WARNING.test(message)) return
         if (!this.isRolledBack && !EXPECTED_WARNING.test(message))
           world.violated('no unexpected warning', `${id}: ${message}`)
