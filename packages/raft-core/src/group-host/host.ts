@@ -180,6 +180,7 @@ export class Host<Group extends HostedGroup> implements HostContext<Group> {
       },
       onContact: (contact) => this.replicas.noteContact(contact),
       onNeeded: (name, generation, need) => this.replicas.noteNeeded(name, generation, need),
+      wasJustUnloaded: (name) => this.unloading.wasJustUnloaded(name),
       onHostPacket: (from, name, body) => this.#requests.receive(from, name, body),
     }
   }

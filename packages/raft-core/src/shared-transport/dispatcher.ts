@@ -47,6 +47,8 @@ export interface Listener {
   onContact(contact: Contact): void
   /** Called for a replica that is not running. Returns null unless it is stored, and will start by itself. */
   onNeeded?(name: string, generation: number, need: Need): 'loading' | 'failing' | null
+  /** Whether messages from before the replica's last pause may still arrive. */
+  wasJustUnloaded?(name: string): boolean
   /** Returns false to drop an envelope with this stamp. */
   checkStamp?(from: NodeId, stamp: Uint8Array): boolean
   onHostPacket?(from: NodeId, group: string, body: Uint8Array): void
@@ -212,11 +214,12 @@ export class Dispatcher implements TransportHandlers {
     const { kind, group, body, generations } = packet
     const need = NEEDS.get(kind)
     if (need === undefined) return
+    const message = kind === Kind.message && decodeMessage(body, this.#endsOf(packet, process))
+    if (message && mayFollowPause(message) && this.#listener.wasJustUnloaded?.(group)) return
     if (need === 'soon') reply(link, packet, Kind.absent)
     const state = this.#listener.onNeeded?.(group, generations.to, need)
     const isLoading = state === 'loading' && need !== 'later'
     if (state) reply(link, packet, Kind.deferred, isLoading ? LOADING : undefined)
-    const message = kind === Kind.message && decodeMessage(body, this.#endsOf(packet, process))
     if (message) this.#reportStopped(packet, process, message)
   }
 
@@ -261,6 +264,11 @@ function reply(
 ): void {
   const reversed = { from: generations.to, to: generations.from }
   link?.outbox.sendControl(encodePacket(kind, group, body, reversed))
+}
+
+/** A leader keeps sending these until all followers have paused. If it needs one again, it sends `wake`. */
+function mayFollowPause({ type }: Message): boolean {
+  return type === 'heartbeat' || type === 'append-entries' || type.endsWith('-reply')
 }
 
 /**

@@ -103,6 +103,21 @@ describe('the members stop loading each other', () => {
     expect(count).toBe(2)
   })
 
+  test('if messages are still in flight when a replica is unloaded', async () => {
+    const names = ['1', '2', '3', '4', '5', '6']
+    const { hosts, launch, expectRest } = await startGroups(['held', ...names], {
+      ...UNLOAD,
+      maxLoadedGroups: 1,
+    })
+    await hosts.stop('c')
+    for (const name of names) await hosts.write('a', name, 'missed')
+    hosts.network.delayMs = 200
+    await launch('c')
+    await Promise.all(ABC.map((id) => hosts.at(id).hold('held')))
+    await pass(30_000)
+    await expectRest()
+  })
+
   test('after a process has missed writes, which it has once the hosts are ready', async () => {
     const names = ['1', '2', '3', '4', '5', '6']
     const { hosts, loads, launch, expectRest, isReady } = await startGroups(names, {

@@ -58,6 +58,8 @@ export class Network {
   readonly sent: Message[] = []
   readonly handlers: Map<string, TransportHandlers> = new Map()
 
+  delayMs = 0.1
+
   /** Drops matching messages silently. */
   loses: (message: Message) => boolean = () => false
 
@@ -77,10 +79,10 @@ export class Network {
     return {
       start: async (own) => void handlers.set(id, own),
       setPeers() {},
-      send(message) {
+      send: (message) => {
         sent.push(message)
         if (isLost(message)) return
-        time.schedule(() => {
+        time.after!(this.delayMs, () => {
           if (handlers.has(message.to)) handlers.get(message.to)?.onMessage(message)
           else handlers.get(id)?.onUnreachable(message.to)
         })

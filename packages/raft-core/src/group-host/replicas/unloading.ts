@@ -14,6 +14,8 @@ const GRACE_MS = 1_000
 /** How often the host looks for a slot while calls are waiting. */
 const RETRY_MS = 50
 const SLOW_UNLOAD_MS = 500
+/** How long messages can be in flight. A process that responds more slowly counts as lost. */
+const IN_FLIGHT_MS = 1_000
 const MAX_WAIT_MS = 10_000
 const MAX_WAITING = 10_000
 /** Limits the time for which closing replicas blocks the other groups. */
@@ -43,6 +45,8 @@ export class Unloading<Group extends HostedGroup> {
   readonly #holds = new Map<string, number>()
   /** When each unload in progress began. */
   readonly #unloading = new Map<string, number>()
+  /** When each replica was unloaded, until the first check after `IN_FLIGHT_MS`. */
+  readonly #justUnloaded = new Map<string, number>()
   readonly #waiting = new Set<Waiter>()
   #hasWarned = false
   #stopTimer: (() => void) | null = null
@@ -60,7 +64,12 @@ export class Unloading<Group extends HostedGroup> {
     return this.#waiting.size
   }
 
+  wasJustUnloaded(name: string): boolean {
+    return this.#justUnloaded.has(name)
+  }
+
   noteStart(name: string): void {
+    this.#justUnloaded.delete(name)
     if (this.#context.unloadEpoch === undefined) return
     this.#touch(name, -Infinity)
     if (this.#loaded.size > this.#limit) this.#retrySoon()
@@ -113,6 +122,8 @@ export class Unloading<Group extends HostedGroup> {
   /** Called at regular intervals. */
   check(): void {
     const nowMs = this.#now()
+    for (const [name, atMs] of this.#justUnloaded)
+      if (nowMs - atMs >= IN_FLIGHT_MS) this.#justUnloaded.delete(name)
     for (const [name, { activeAtMs, requestedAtMs }] of Array.from(this.#loaded))
       if (this.#replicas.get(name)?.isPaused !== true) {
         this.#touch(name, requestedAtMs)
@@ -167,6 +178,7 @@ export class Unloading<Group extends HostedGroup> {
     const behind = raft?.peers.find(({ matchIndex }) => matchIndex < raft.lastIndex)
     if (behind === undefined) outdated.delete(replica.name)
     else outdated.set(replica.name, processOf(behind.id))
+    this.#justUnloaded.set(replica.name, this.#now())
     return replica.unload()
   }
 
