@@ -173,17 +173,22 @@ async function converge(run: Run, { mayRecover }: { readonly mayRecover: boolean
   await world.eventually('every stored replica serves', isReached, 2 * RECOVERY_TIMEOUTS)
 }
 
+function clusterOn({ replicas, stored }: Host, name: string): ClusterId | undefined {
+  return (replicas.get(name)?.lineage() ?? stored.get(name)?.lineage)?.cluster
+}
+
 /** Every stored replica has the same log as a majority of its voters, and as all other members. */
 function findStoredProblem(hosts: readonly Host[], host: Host, name: string): string | null {
   const own = host.statusOf(name)
   if (own === undefined) return `${name} does not run on ${host.id}`
-  const clusterOn = ({ replicas, stored }: Host): ClusterId | undefined =>
-    (replicas.get(name)?.lineage() ?? stored.get(name)?.lineage)?.cluster
-  if (clusterOn(host) === undefined && hosts.some((each) => clusterOn(each) !== undefined))
+  if (
+    clusterOn(host, name) === undefined &&
+    hosts.some((each) => clusterOn(each, name) !== undefined)
+  )
     return null
   if (host.replicas.has(name) && own.leader === null) return `${name} has no leader on ${host.id}`
   const group = hosts.flatMap(
-    (each) => (clusterOn(each) === clusterOn(host) && each.statusOf(name)) || [],
+    (each) => (clusterOn(each, name) === clusterOn(host, name) && each.statusOf(name)) || [],
   )
   if (group.some(({ lastIndex }) => lastIndex !== own.appliedIndex))
     return `${name} is behind on ${host.id}`
@@ -197,7 +202,7 @@ function findProblem(hosts: readonly Host[], host: Host, name: string): string |
   const { id, running, stored, replicas } = host
   if (running === null) return `${id} is down`
   // Two groups of one name may need the same process, and then wait for an operator.
-  const clusters = new Set(hosts.flatMap((each) => each.stored.get(name)?.lineage?.cluster ?? []))
+  const clusters = new Set(hosts.flatMap((each) => clusterOn(each, name) ?? []))
   const isBlocked = clusters.size > 1 && host.blockedRebuilds.has(name)
   if (!isBlocked && running.status().rollback?.groups.includes(name))
     return `${id} still rebuilds ${name}`

@@ -78,6 +78,8 @@ export interface GroupMember {
   ticksUntilWork(): number
   /** Reports to a paused leader which followers would reply to heartbeats. */
   setResponsive(isResponsive: (follower: NodeId) => boolean): void
+  /** Keeps a paused leader from waking to transfer its leadership. */
+  suspendProbation(): void
   /** Campaigns without waiting for the election timeout, unless the node has a leader. */
   seekLeader(): void
   stopTimers(): void

@@ -15,6 +15,7 @@ import {
   isBlocked,
   lacksFollower,
   needsNoTicks,
+  suspendProbation,
   ticksUntilWork,
 } from '../protocol/idle.ts'
 import { type Effects, type FetchWork, type Raft, stateOf } from '../protocol/raft.ts'
@@ -190,6 +191,7 @@ export class RunLoop<Result> {
           raft.passIdleTime(environment.now())
           raft.setResponsive(isResponsive)
         },
+        suspendProbation: () => suspendProbation(stateOf(raft)),
         seekLeader: () => scheduler.enqueue(() => raft.seekLeader()),
         stopTimers: () => this.#setPaused(true),
         startTimers: () => this.#setPaused(false),

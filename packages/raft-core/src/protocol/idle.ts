@@ -62,6 +62,11 @@ export function lacksFollower({ peers, options }: RaftState): boolean {
   return peers.some((peer) => !peer.isHealthy || !isFollowing(peer, options))
 }
 
+/** Keeps the followers' probation from expiring while there are no ticks. The next tick restarts it. */
+export function suspendProbation({ peers }: RaftState): void {
+  for (const peer of peers) peer.steadyTicks = -Infinity
+}
+
 /** Replaces the heartbeat replies while there are no ticks. */
 export function setResponsive(raft: RaftState, isResponsive: (id: NodeId) => boolean): void {
   for (const peer of raft.peers)

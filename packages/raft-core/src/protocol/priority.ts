@@ -49,7 +49,7 @@ const SUCCESS_TIMEOUTS = 60
 export function tickPriority(raft: RaftState): void {
   const own = ownPriority(raft)
   for (const peer of raft.peers)
-    peer.steadyTicks = isFollowing(peer, raft.options) ? peer.steadyTicks + 1 : 0
+    peer.steadyTicks = isFollowing(peer, raft.options) ? Math.max(0, peer.steadyTicks) + 1 : 0
   if (!raft.peers.some((peer) => peer.priority > own) || !isSettled(raft)) return
   const successor = rankSuccessors(raft).find(
     (peer) => priorityAsSuccessor(raft, peer) > own && peer.steadyTicks >= probation(raft, peer),

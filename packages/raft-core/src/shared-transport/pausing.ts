@@ -75,7 +75,6 @@ export class Pausing implements ActivityListener {
   #offer: Offer | null = null
   #mayLeave = false
   #hasCampaigned = false
-  #hasUnloadedFollower = false
   #stopTimer: (() => void) | null = null
   /** Set while the node waits for a member to load. */
   #stopWaiting: (() => void) | null = null
@@ -181,7 +180,8 @@ export class Pausing implements ActivityListener {
     else if (kind === Kind.paused) this.#countFollower(route, body)
     else if (kind === Kind.waiting && this.isPaused) this.#settle({ isLeaderWaiting: true })
     else if (kind === Kind.unloaded && this.isPaused) {
-      this.#hasUnloadedFollower = true
+      // A leadership transfer is not worth a load, after which the follower would be unloaded again.
+      this.#parts.member.suspendProbation()
       this.#startTimer()
     } else if (kind === Kind.inquire && this.isPaused) {
       this.wakeSoon()
@@ -238,7 +238,7 @@ export class Pausing implements ActivityListener {
     if (this.#quietTicks === 0) return
     this.#quietTicks = 0
     if (this.isPaused) {
-      this.#isDue = this.#hasUnloadedFollower = false
+      this.#isDue = false
       this.#parts.pacer.noteAwake(this.#parts.name)
       this.#stopTimer?.()
       this.#stopWaiting?.()
@@ -383,8 +383,7 @@ export class Pausing implements ActivityListener {
     const { member, environment } = this.#parts
     const delayMs = Math.max(0, member.ticksUntilWork()) * member.options.tickMs
     this.#stopTimer?.()
-    // A leadership transfer is not worth a load, after which the follower would be unloaded again.
-    const isNeeded = delayMs === 0 || (delayMs < Infinity && !this.#hasUnloadedFollower)
-    this.#stopTimer = isNeeded ? runAfter(environment, delayMs, () => this.wakeSoon()) : null
+    this.#stopTimer =
+      delayMs === Infinity ? null : runAfter(environment, delayMs, () => this.wakeSoon())
   }
 }

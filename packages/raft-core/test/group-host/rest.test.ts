@@ -62,9 +62,12 @@ describe('the members stop loading each other', () => {
 
   test.each(ABC)('if %s holds the group', async (id) => {
     const { hosts, expectRest } = await startGroups(['room'])
-    using _ = await hosts.at(id).hold('room')
+    const held = await hosts.at(id).hold('room')
     await pass(10_000)
     await expectRest()
+    expect(held?.group.node.status().isPaused).toBe(true)
+    held?.release()
+    await until(() => hosts.at(id).status().unloaded === 1)
   })
 
   test('if three followers are unloaded at different times', async () => {
