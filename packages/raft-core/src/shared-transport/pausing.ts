@@ -75,6 +75,7 @@ export class Pausing implements ActivityListener {
   #offer: Offer | null = null
   #mayLeave = false
   #hasCampaigned = false
+  #hasUnloadedFollower = false
   #stopTimer: (() => void) | null = null
   /** Set while the node waits for a member to load. */
   #stopWaiting: (() => void) | null = null
@@ -179,10 +180,9 @@ export class Pausing implements ActivityListener {
       this.#answerLeader({ route, body: body.slice(), losses: route.link.monitor.losses })
     else if (kind === Kind.paused) this.#countFollower(route, body)
     else if (kind === Kind.waiting && this.isPaused) this.#settle({ isLeaderWaiting: true })
-    else if (kind === Kind.unloaded && this.isPaused) {
-      // A leadership transfer is not worth a load, after which the follower would be unloaded again.
-      this.#parts.member.suspendProbation()
-      this.#startTimer()
+    else if (kind === Kind.unloaded && this.#quietTicks > 0) {
+      this.#hasUnloadedFollower = true
+      if (this.isPaused) this.#startTimer()
     } else if (kind === Kind.inquire && this.isPaused) {
       this.wakeSoon()
       this.#parts.send(route, Kind.deferred)
@@ -237,6 +237,7 @@ export class Pausing implements ActivityListener {
   #wake(): void {
     if (this.#quietTicks === 0) return
     this.#quietTicks = 0
+    this.#hasUnloadedFollower = false
     if (this.isPaused) {
       this.#isDue = false
       this.#parts.pacer.noteAwake(this.#parts.name)
@@ -381,6 +382,8 @@ export class Pausing implements ActivityListener {
 
   #startTimer(): void {
     const { member, environment } = this.#parts
+    // A leadership transfer is not worth a load, after which the follower would be unloaded again.
+    if (this.#hasUnloadedFollower) member.suspendProbation()
     const delayMs = Math.max(0, member.ticksUntilWork()) * member.options.tickMs
     this.#stopTimer?.()
     this.#stopTimer =

@@ -49,15 +49,15 @@ export async function planRebuild<Group extends HostedGroup>(
 }
 
 /** Whether a replica that is not rolled back must start or campaign before the rebuild can continue. */
-function awaitsIntactReplicas(view: View, poll: Poll): boolean {
+function awaitsIntactReplicas(own: View, poll: Poll): boolean {
   // An old copy yields to a recovered group only once that group has a leader.
-  for (const report of poll.values()) {
-    const other = liveView(report)
-    if (report && other && isElecting(report) && isSuperseded(view, other)) return true
-  }
-  const intact = survivorsOf(view, poll).filter(({ report }) => isElecting(report))
-  const canElect = isQuorum(latestView(view, poll), (id) => intact.some((each) => each.id === id))
-  return canElect || (intact.length > 0 && silentIn(poll).length === 0)
+  const live = [...poll.values()].flatMap((report) => liveView(report) ?? [])
+  const views = [own, ...live.filter((other) => isSuperseded(own, other))]
+  return views.some((view) => {
+    const intact = survivorsOf(view, poll).filter(({ report }) => isElecting(report))
+    const canElect = isQuorum(latestView(view, poll), (id) => intact.some((each) => each.id === id))
+    return canElect || (intact.length > 0 && silentIn(poll).length === 0)
+  })
 }
 
 /** Returns the moves that the processes have yet to make for the rebuild of a group. */
