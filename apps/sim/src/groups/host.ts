@@ -99,7 +99,7 @@ const EXPECTED_WARNING = new RegExp(
 )
 const CONFLICT_WARNING =
   /cannot join|earlier create|another cluster|created twice|initial voters|[rR]ollback|[Aa]nother group/
-const BLOCKED_REBUILD = /^group "(.+?)".*after the rollback.*another replica or group/
+const BLOCKED_REBUILD = /^group "(.+?)".*(has another replica or group|belongs to another group)/
 /** The keys of a group's data start with `d` and the group's number. */
 const DATA_KEY = /^64.{16}/
 

@@ -148,6 +148,32 @@ test('a member whose starts hang does not take the slots of the other processes'
   expect(hosts.at('b').status().unloaded).toBeGreaterThan(names.length / 2)
 })
 
+test('recover waits for a survivor that loads slowly', async () => {
+  const { hosts, loads } = await startGroups(['room'])
+  await hosts.at('a').move('room', { from: 'b' })
+  const { node } = (await hosts.at((await hosts.at('a').describe('room'))!.leader!).get('room'))!
+  await node.changeMembership([{ type: 'add-learner', peer: { id: 'b~1', address: 'b' } }])
+  await pass(10_000)
+  await hosts.stop('c')
+  hosts.keepPeers('ab')
+  loads.delayMs = () => 3_000
+  await hosts.at('a').recover('room')
+  expect(await hosts.voters('a', 'room')).toBe('a')
+})
+
+test('a new replica catches up if it can start only after the others were unloaded', async () => {
+  const { hosts, launch } = await startGroups([])
+  await hosts.stop('c')
+  await hosts.at('a').create('room', ABC)
+  await hosts.write('a', 'room', 'first')
+  await launch('c', { start: () => Promise.reject(new Error('broken')) })
+  await pass(10_000)
+  await hosts.stop('c')
+  await launch('c')
+  await pass(10_000)
+  expect(commandsOn(hosts, 'c', 'room')).toBe(1)
+})
+
 describe('the status names an unloaded group', () => {
   test('as degraded without a member, and as leaderless without a majority', async () => {
     const { hosts, expectRest } = await startGroups(['room'])

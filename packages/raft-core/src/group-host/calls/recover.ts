@@ -1,18 +1,22 @@
 /** Recovery from a lost majority. */
 import type { Storage } from '../../contracts/storage.ts'
 import { RaftError } from '../../errors.ts'
-import { formatReplicaId, processOf } from '../../shared-transport/replica-id.ts'
 import { recoverCluster, type RecoveryOptions } from '../../node/recover-cluster.ts'
 import { drawClusterId } from '../../protocol/cluster-id.ts'
+import { formatReplicaId, processOf } from '../../shared-transport/replica-id.ts'
 import type { NodeId } from '../../types.ts'
+import { sleep } from '../../waiting.ts'
 import type { HostContext } from '../context.ts'
 import type { HostedGroup, RecoverGroupOptions } from '../contract.ts'
-import { isSameGroup } from '../rules/identity.ts'
 import { afterEffect } from '../rules/effects.ts'
-import { type Operation, runningGroup } from './operation.ts'
-import { checkAllReplied, checkClaims, type Poll } from '../rules/poll.ts'
+import { isSameGroup } from '../rules/identity.ts'
+import { checkAllReplied, checkClaims, type Poll, silentIn } from '../rules/poll.ts'
 import { liveView, type Report } from '../rules/reports.ts'
 import { isAhead, isQuorum, type View } from '../view.ts'
+import { type Operation, runningGroup } from './operation.ts'
+
+const MAX_START_MS = 10_000
+const POLL_MS = 100
 
 export interface Survivor {
   readonly process: NodeId
@@ -28,7 +32,7 @@ export async function recoverGroup<Group extends HostedGroup>(
   const { context, replicas, name, signal } = operation
   await runningGroup(operation)
   using _ = replicas.claim(name, 'recover')
-  const others = await replicas.poll(name)
+  const others = await pollStartedReplicas(operation)
   await replicas.change(name, async (replica) => {
     signal.throwIfAborted()
     const { id, state } = replica
@@ -61,6 +65,27 @@ export async function recoverGroup<Group extends HostedGroup>(
     })
   })
   return await afterEffect('it was recovered', runningGroup(operation))
+}
+
+/** The first poll loads the unloaded replicas, which could be unloaded again before the caller retries. */
+async function pollStartedReplicas<Group extends HostedGroup>({
+  context,
+  replicas,
+  name,
+  signal,
+}: Operation<Group>): Promise<Poll> {
+  const { environment } = context.shared
+  const deadlineMs = environment.now() + MAX_START_MS
+  for (;;) {
+    const poll = await replicas.poll(name)
+    const mustWait = silentIn(poll).length === 0 && [...poll.values()].some(isStarting)
+    if (!mustWait || environment.now() >= deadlineMs) return poll
+    await sleep(environment, POLL_MS, signal)
+  }
+}
+
+function isStarting(report: Report | null): boolean {
+  return report?.state === 'live' && !report.replica && !report.log
 }
 
 /** Makes a stopped replica the only member. The caller has checked that no other has a more recent log. */
@@ -106,8 +131,7 @@ export function findObstacle(self: NodeId, own: View, poll: Poll): string | null
   checkClaims(poll, self, null, 'RECOVERY_REFUSED')
   for (const [process, report] of poll) {
     const view = liveView(report)
-    const isUnknown = report?.state === 'live' && !report.replica && !report.log
-    if (isUnknown && (view === undefined || isSameGroup(own, view)))
+    if (isStarting(report) && (view === undefined || isSameGroup(own, view)))
       return `the replica on ${process} has not started yet. Retry later, or remove ${process} from peers`
   }
   const survivors = survivorsOf(own, poll).filter(({ report }) => report.isRolledBack !== true)

@@ -287,6 +287,8 @@ export class Replicas<Group extends HostedGroup> {
   #mayStayUnloaded(name: string, report: Report): boolean {
     const [own, theirs] = [this.#unloadedRecord(name)?.identity, liveView(report)]
     if (report.isPassive !== true || own === undefined) return false
+    // A replica without entries knows no member that it could contact.
+    if (report.replica?.last.index === 0) return false
     return theirs === undefined || String(membersOf(own)) === String(membersOf(theirs))
   }
 
