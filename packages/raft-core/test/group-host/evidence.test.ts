@@ -9,9 +9,10 @@ import { type Directory, Hosts, startRoom } from './hosts.ts'
 
 const ABC = ['a', 'b', 'c']
 const FAILING = { start: () => Promise.reject(new Error('too many open files')) }
-const SLOW: { start: typeof startRoom } = {
-  start: (options, name) => pass(5_000).then(() => startRoom(options, name)),
-}
+const startAfter = (delayMs: number): { start: typeof startRoom } => ({
+  start: (options, name) => pass(delayMs).then(() => startRoom(options, name)),
+})
+const SLOW = startAfter(5_000)
 
 /** Waits until each host has saved its view of the group. */
 function withRoom(ids = 'abc', members = ABC): Promise<Hosts> {
@@ -138,7 +139,8 @@ describe('recover', () => {
   }
 
   test.each([
-    ['is still starting', SLOW, 'has not started yet'],
+    ['starts slowly', SLOW, 'nothing was changed'],
+    ['is still starting', startAfter(20_000), 'has not started yet'],
     ['has failed', FAILING, 'can form a majority'],
   ])('is rejected while a majority %s', async (_, options, reason) => {
     const hosts = await withLaggingMember()
