@@ -49,7 +49,7 @@ export interface GroupHostOptions<Group extends HostedGroup> extends Pick<
   /**
    * Declares that the directory is an old copy. Its replicas do not serve until the hosts have rebuilt
    * each group from its most recent copy, and writes that no copy has are lost. Pass a label for this
-   * restore, such as its date. A label acts once per directory, so it can stay set. `true` rebuilds the
+   * restore, such as its date. A label acts once per directory, whereas `true` rebuilds the
    * replicas at every start. Default false.
    */
   readonly allowRollback?: string | boolean | undefined

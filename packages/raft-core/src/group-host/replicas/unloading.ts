@@ -1,4 +1,4 @@
-/** Decides which replicas stay in memory. Each process decides  by itself. */
+/** Decides which replicas stay in memory. Each process decides by itself. */
 import { runAfter } from '../../environment.ts'
 import { RaftError } from '../../errors.ts'
 import { processOf } from '../../shared-transport/replica-id.ts'
