@@ -15,14 +15,23 @@ interface Agreement {
   readonly restarts: number
 }
 
+export interface AgreementParts {
+  readonly member: GroupMember
+  readonly routes: ReadonlyMap<NodeId, Route>
+  readonly environment: Environment
+  readonly isHosted: boolean
+}
+
 export class Agreements {
   readonly #member: GroupMember
   readonly #routes: ReadonlyMap<NodeId, Route>
   readonly #environment: Environment
+  readonly #isHosted: boolean
   /** On a leader, the followers that it has asked. On a paused follower, its leader. */
   readonly #byRoute = new Map<Route, Agreement>()
 
-  constructor(member: GroupMember, routes: ReadonlyMap<NodeId, Route>, environment: Environment) {
+  constructor({ member, routes, environment, isHosted }: AgreementParts) {
+    this.#isHosted = isHosted
     this.#environment = environment
     this.#member = member
     this.#routes = routes
@@ -61,7 +70,9 @@ export class Agreements {
 
   /** Returns the followers that a leader needs an agreement with, and has none. */
   awaited(): readonly Route[] {
-    const routes = this.#member.raft.peers.flatMap(({ id }) => this.#routes.get(id) ?? [])
+    const routes = this.#member.raft.peers
+      .filter(({ id }) => !this.isForeign(id))
+      .flatMap(({ id }) => this.#routes.get(id) ?? [])
     const hasAgreed = ({ id }: Route): boolean => this.holds(id) && this.#member.mayPause(id)
     return routes.filter(
       (route) => !hasAgreed(route) && !this.isLost(route) && !this.#isDeferred(route),
@@ -95,6 +106,11 @@ export class Agreements {
   isLost({ link }: Route): boolean {
     const { electionTicks, tickMs } = this.#member.options
     return link.monitor.isLost(electionTicks * tickMs)
+  }
+
+  /** A host never reuses a node id, so a member that belongs to another group can only be replaced. */
+  isForeign(id: NodeId): boolean {
+    return this.#isHosted && this.#member.raft.foreignNodes.has(id)
   }
 
   #isDeferred({ deferral, link }: Route): boolean {

@@ -45,7 +45,7 @@ export type Need = 'now' | 'soon' | 'later'
 /** The application or the group host. */
 export interface Listener {
   onContact(contact: Contact): void
-  /** Called for a replica that is not running. Returns null unless it is stored, and will start by itself. */
+  /** Called for a replica that is not running. Returns null unless it will start by itself once it can. */
   onNeeded?(name: string, generation: number, need: Need): 'loading' | 'failing' | null
   /** Whether messages from before the replica's last pause may still arrive. */
   wasJustUnloaded?(name: string): boolean
@@ -268,7 +268,8 @@ function reply(
 
 /** A leader keeps sending these until all followers have paused. If it needs one again, it sends `wake`. */
 function mayFollowPause({ type }: Message): boolean {
-  return type === 'heartbeat' || type === 'append-entries' || type.endsWith('-reply')
+  const isReply = type.endsWith('-reply') || type === 'other-cluster'
+  return type === 'heartbeat' || type === 'append-entries' || isReply
 }
 
 /**

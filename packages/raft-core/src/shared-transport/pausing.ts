@@ -2,9 +2,9 @@
  * Stops the timers of a group that is idle, or that can make no progress. Only timers stop: a paused node
  * still handles every message and request, so pausing cannot affect safety. These rules preserve liveness:
  *
- * 1. An idle leader asks its followers to pause, except those that are lost or `deferred`. It pauses once
- *    all of them have agreed, and are a quorum with it. A follower agrees if it is idle at the same term
- *    and index, or if it is blocked by its disk or its state machine.
+ * 1. An idle leader asks its followers to pause, except those that are lost, are `deferred` or belong to
+ *    another group. It pauses once all of them have agreed, and are a quorum with it. A follower agrees if
+ *    it is idle at the same term and index, or if it is blocked by its disk or its state machine.
  * 2. A member that wakes, or that stops, wakes everyone with whom it has an agreement.
  * 3. A member also wakes if it cannot rely on rule 2, because the other process is lost, has restarted,
  *    or has sent a `wake` that did not arrive. A leader wakes when a missing follower returns.
@@ -17,12 +17,12 @@
  * for the pacer.
  */
 import { Reader, Writer } from '../codec/bytes.ts'
-import type { ActivityListener, GroupMember } from '../contracts/group-context.ts'
-import { type Environment, runAfter } from '../environment.ts'
+import type { ActivityListener } from '../contracts/group-context.ts'
+import { runAfter } from '../environment.ts'
 import { assert } from '../errors.ts'
 import type { Message, PreVote } from '../messages.ts'
 import type { NodeId } from '../types.ts'
-import { Agreements } from './agreements.ts'
+import { type AgreementParts, Agreements } from './agreements.ts'
 import type { Route } from './links.ts'
 import type { Pacer } from './pacer.ts'
 import { Kind } from './packets.ts'
@@ -41,13 +41,9 @@ interface Offer {
   readonly losses: number
 }
 
-interface Dependencies {
+interface Dependencies extends AgreementParts {
   readonly name: string
-  readonly member: GroupMember
   readonly pacer: Pacer
-  readonly environment: Environment
-  readonly routes: ReadonlyMap<NodeId, Route>
-  readonly isHosted: boolean
   readonly send: (route: Route, kind: Kind, body?: Uint8Array) => void
 }
 
@@ -82,7 +78,7 @@ export class Pausing implements ActivityListener {
 
   constructor(parts: Dependencies) {
     this.#parts = parts
-    this.#agreements = new Agreements(parts.member, parts.routes, parts.environment)
+    this.#agreements = new Agreements(parts)
   }
 
   /**
@@ -144,7 +140,7 @@ export class Pausing implements ActivityListener {
     // The leader was unloaded and has started again, so its followers need not wait for a timeout.
     if (type === 'pre-vote' && from === leader && term >= ownTerm) route?.handlers.onDown?.(from)
     if (message.type === 'pre-vote' && leader === null) this.#replaceCandidate(message)
-    if (!this.isPaused || type.endsWith('-reply')) return
+    if (!this.isPaused || type.endsWith('-reply') || this.#agreements.isForeign(from)) return
     // The leader sends `wake` when it needs this node's timers.
     if (type !== 'pre-vote') return from === leader ? undefined : this.#wakeFor(route)
     if (leader === null) return this.wakeSoon(true)

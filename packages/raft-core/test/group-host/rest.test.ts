@@ -139,6 +139,45 @@ describe('the members stop loading each other', () => {
   })
 })
 
+describe('if a member has another group of the same name', () => {
+  /** The group of a and b lists c, which has created its own group while they were down. */
+  async function startConflict(id: string, options: Options) {
+    const started = await startGroups([], options)
+    const { hosts, launch } = started
+    await hosts.stop('c')
+    await hosts.at('a').create('room', ['a', 'b'])
+    await hosts.write('a', 'room', 'first')
+    const { node } = (await hosts.at((await hosts.at('a').describe('room'))!.leader!).get('room'))!
+    await node.changeMembership([{ type: 'add-learner', peer: { id, address: 'c' } }])
+    await hosts.stop('ab')
+    await launch('c')
+    await hosts.at('c').create('room', ['c'])
+    await hosts.write('c', 'room', 'other')
+    for (const each of 'ab') await launch(each)
+    await pass(20_000)
+    return started
+  }
+
+  test.each(['c', 'c~1'])(
+    'both groups rest, and the status shows that %s is missing',
+    async (id) => {
+      const { hosts, expectRest } = await startConflict(id, UNLOAD)
+      await expectRest()
+      expect(ABC.map((each) => hosts.at(each).status().unloaded)).toEqual([1, 1, 1])
+      expect(ABC.flatMap((each) => hosts.at(each).status().degradedGroups)).toContain('room')
+    },
+  )
+
+  test('it joins without a request once its own group is deleted', async () => {
+    const { hosts } = await startConflict('c~1', {})
+    expect(hosts.at('a').status().paused + hosts.at('b').status().paused).toBe(2)
+    await hosts.at('c').delete('room')
+    await pass(5_000)
+    expect(hosts.storing('room')).toBe('abc')
+    expect(await hosts.read('c', 'room')).toEqual(['first'])
+  })
+})
+
 test('a member whose starts hang does not take the slots of the other processes', async () => {
   const names = Array.from({ length: 12 }, (_, at) => `${at}`)
   const { hosts, loads } = await startGroups(names, { ...UNLOAD, maxLoadedGroups: 1 })

@@ -49,8 +49,8 @@ export class Replicas<Group extends HostedGroup> {
   readonly #ended = new Map<string, GroupRecord>()
   /** When this start of the host has learned of the latest deletion of each name. */
   readonly #deletedAtMs = new Map<string, number>()
-  /** The names for which the host has warned that it cannot join. */
-  readonly #warned = new Set<string>()
+  /** The generation that this process cannot join with, because of another group of the same name. */
+  readonly #blocked = new Map<string, number>()
   /** The calls in progress that would start a group, by name. */
   readonly #claims = new Map<string, readonly string[]>()
 
@@ -103,6 +103,9 @@ export class Replicas<Group extends HostedGroup> {
         const result = await work(replica)
         if (replica.record.deleted.some((tombstone) => !isDeletedIn(record, tombstone)))
           this.#deletedAtMs.set(name, this.#context.shared.environment.now())
+        // The other group has paused without this process, and no longer contacts it.
+        if (record.state === 'live' && !replica.isLive && this.#blocked.delete(name))
+          this.#context.spawn(name, this.poll(name))
         return result
       })
     } finally {
@@ -322,7 +325,8 @@ export class Replicas<Group extends HostedGroup> {
     if (record.isRolledBack || (isLive && view && isSuperseded(identity, view))) return false
     if (isLive || generation <= record.generation) {
       // A sender without entries may still start again with a later generation: see `findCreationRepair`.
-      if (identity.cluster !== null || generation > record.generation) this.#warnOfObstacle(replica)
+      if (identity.cluster !== null || generation > record.generation)
+        this.#noteObstacle(replica, generation)
       return false
     }
     const peers = reportedPeers(report)
@@ -348,10 +352,12 @@ export class Replicas<Group extends HostedGroup> {
     return true
   }
 
-  #warnOfObstacle({ name, isLive }: Replica<Group>): void {
+  #noteObstacle({ name, isLive }: Replica<Group>, generation: number): void {
     // A call in progress on this process, such as `create`, may still replace its replica.
-    if (this.#warned.has(name) || this.#claims.has(name)) return
-    this.#warned.add(name)
+    if (this.#claims.has(name)) return
+    const hasWarned = this.#blocked.has(name)
+    this.#blocked.set(name, generation)
+    if (hasWarned) return
     const obstacle = isLive
       ? 'it has a replica of another group of this name. If that group is obsolete, delete it here'
       : 'an earlier group of this name has used the same node id here. Call move with this process as to'
@@ -374,10 +380,11 @@ export class Replicas<Group extends HostedGroup> {
     await Promise.race([starting, sleep(shared.environment, START_WAIT_MS, waiting.signal)])
   }
 
-  /** Starts a replica that a peer needs. Returns null unless the replica is stored here. */
+  /** Starts a replica that a peer needs. Returns null unless the replica is stored here, or blocked. */
   noteNeeded(name: string, generation: number, need: Need): 'loading' | 'failing' | null {
     const replica = this.get(name)
-    if (!replica?.isLive || replica.record.generation !== generation) return null
+    if (!replica?.isLive || replica.record.generation !== generation)
+      return this.#blocked.get(name) === generation ? 'failing' : null
     // An old copy counts as loading, because the other members must stay loaded to replace it.
     const state = replica.failure === null ? 'loading' : 'failing'
     if (replica.isStopped || replica.isStarted) return state
