@@ -41,6 +41,7 @@ async function start(
     lastIndex: INDEX,
     membership: voters('a', 'b', 'c'),
     peers: leader === 'a' ? [{ id: 'b' }, { id: 'c' }] : [],
+    foreignNodes: new Map(),
   }
   const node = {
     isQuiet: true,
