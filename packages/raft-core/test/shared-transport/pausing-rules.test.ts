@@ -60,6 +60,7 @@ async function start(
     mayPause: (id) => !node.behind.includes(id),
     fitnessOf: () => FITNESS,
     ticksUntilWork: () => node.ticksUntilWork,
+    suspendProbation: () => (node.ticksUntilWork = Infinity),
     setResponsive: (isResponsive) => (node.responsive = ['b', 'c'].filter(isResponsive)),
     seekLeader: () => node.campaigns++,
     stopTimers: () => (node.isPaused = true),
@@ -612,6 +613,17 @@ describe('a paused leader', () => {
     cause(member)
     member.clock.advance(1_000)
     expect(member.node.isPaused).toBe(true)
+  })
+
+  test('does not wake for a leadership transfer if a follower was unloaded before the pause', async () => {
+    const { node, tick, receive, clock } = await start('a')
+    node.ticksUntilWork = 3
+    tick()
+    receive('b', Kind.paused, AGREEMENT)
+    receive('b', Kind.unloaded)
+    receive('c', Kind.paused, AGREEMENT)
+    clock.advance(1_000)
+    expect(node.isPaused).toBe(true)
   })
 
   test('wakes its followers when its group stops', async () => {
