@@ -35,6 +35,8 @@ export interface HostContext<Group extends HostedGroup> {
   readonly spawn: (name: string, work: Promise<unknown>) => void
   /** Called when a replica begins to start, and when it has stopped. */
   onRun(name: string, isStarted: boolean): void
+  /** Called when the data of a replica has been deleted. */
+  onDeleted(name: string): void
   /** Keeps a replica loaded until the result is disposed. */
   hold(name: string): Disposable
   /** Warns of a group's failure, and checks whether the whole directory has failed. */

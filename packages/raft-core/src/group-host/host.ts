@@ -160,6 +160,10 @@ export class Host<Group extends HostedGroup> implements HostContext<Group> {
     else this.unloading.noteStop(name)
   }
 
+  onDeleted(name: string): void {
+    this.replicas.joinIfBlocked(name)
+  }
+
   onFailure(message: string): void {
     this.warn(message)
     this.checkDirectory()

@@ -141,8 +141,8 @@ describe('the members stop loading each other', () => {
 
 describe('if a member has another group of the same name', () => {
   /** The group of a and b lists c, which has created its own group while they were down. */
-  async function startConflict(id: string, options: Options) {
-    const started = await startGroups([], options)
+  async function startConflict(id: string, options: Options, ids = ABC) {
+    const started = await startGroups([], options, ids)
     const { hosts, launch } = started
     await hosts.stop('c')
     await hosts.at('a').create('room', ['a', 'b'])
@@ -174,6 +174,14 @@ describe('if a member has another group of the same name', () => {
     await hosts.at('c').delete('room')
     await pass(5_000)
     expect(hosts.storing('room')).toBe('abc')
+    expect(await hosts.read('c', 'room')).toEqual(['first'])
+  })
+
+  test('it joins without a request once its own group has moved away', async () => {
+    const { hosts } = await startConflict('c~1', {}, [...ABC, 'd'])
+    await hosts.at('c').move('room', { from: 'c', to: 'd' })
+    await pass(5_000)
+    expect(hosts.storing('room')).toBe('abcd')
     expect(await hosts.read('c', 'room')).toEqual(['first'])
   })
 })

@@ -431,6 +431,7 @@ export class Replica<Group extends HostedGroup> {
     this.hasStorage = false
     this.failure = null
     this.#retryMs = MIN_RETRY_MS
+    this.#context.onDeleted(this.name)
   }
 
   #fail(cause: unknown, description: string): RaftError {

@@ -103,9 +103,6 @@ export class Replicas<Group extends HostedGroup> {
         const result = await work(replica)
         if (replica.record.deleted.some((tombstone) => !isDeletedIn(record, tombstone)))
           this.#deletedAtMs.set(name, this.#context.shared.environment.now())
-        // The other group has paused without this process, and no longer contacts it.
-        if (record.state === 'live' && !replica.isLive && this.#blocked.delete(name))
-          this.#context.spawn(name, this.poll(name))
         return result
       })
     } finally {
@@ -364,6 +361,11 @@ export class Replicas<Group extends HostedGroup> {
     this.#context.warn(
       inGroup(name, `this process is a member, but cannot join, because ${obstacle}`),
     )
+  }
+
+  /** Called once a name is free. The other group has paused without this process, and no longer contacts it. */
+  joinIfBlocked(name: string): void {
+    if (this.#blocked.delete(name)) this.#context.spawn(name, this.poll(name))
   }
 
   async #awaitStart(name: string): Promise<void> {
