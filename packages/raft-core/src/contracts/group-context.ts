@@ -55,6 +55,8 @@ export interface GroupMember {
     readonly membershipIndex: LogIndex
     /** Empty unless the node is the leader. */
     readonly peers: readonly { readonly id: NodeId; readonly matchIndex: LogIndex }[]
+    /** The keys are the nodes that belong to another cluster. */
+    readonly foreignNodes: ReadonlyMap<NodeId, unknown>
     termAt(index: LogIndex): Term
   }
   readonly options: {
