@@ -307,7 +307,11 @@ export class RunLoop<Result> {
   }
 
   metrics(): readonly Metric[] {
-    return [...statusMetrics(this.status()), ...this.#recorder.toMetrics()]
+    // The final status of a stopped node looks healthy, and would trigger no alert.
+    const status: NodeStatus = this.lifetime.isOver
+      ? { ...this.status(), role: 'follower', leader: null, peers: [] }
+      : this.status()
+    return [...statusMetrics(status), ...this.#recorder.toMetrics()]
   }
 
   watch(waiting: Waiting): AsyncIterable<NodeStatus> {

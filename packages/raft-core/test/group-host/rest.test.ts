@@ -1,6 +1,7 @@
 /** Without requests, background work ends. Every group is then complete, or the status names it. */
 import { describe, expect, test } from 'vitest'
 import type { GroupHostOptions } from '../../src/group-host/index.ts'
+import { formatMetrics } from '../../src/index.ts'
 import { pass, until } from '../shared-transport/network.ts'
 import { Hosts, type Room, startRoom } from './hosts.ts'
 
@@ -380,6 +381,13 @@ describe('a host reports', () => {
     await hosts.at('a').create('room', ['a'])
     return hosts
   }
+
+  test('all groups as leaderless in its metrics once it has stopped', async () => {
+    const hosts = await startWith(startRoom)
+    const host = hosts.at('a')
+    await hosts.stop('a')
+    expect(formatMetrics(host.metrics())).toContain('coracle_host_groups_leaderless 1')
+  })
 
   test('a close that hangs', async () => {
     const hosts = await startWith(async (options, name) => ({

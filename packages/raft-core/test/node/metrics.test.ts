@@ -30,6 +30,14 @@ test("a node reports its role and leader changes, and a leader its followers' la
   )
 })
 
+test('a stopped node reports no leader', async () => {
+  await using world = await World.of(['a'])
+  const { node } = world.at('a')
+  watchOutcome(node.close())
+  await world.settle()
+  expect(seriesOf(node)).toMatchObject({ has_leader: 0, 'role{role="leader"}': 0 })
+})
+
 test('each proposal and read is counted once, whatever its outcome', async () => {
   await using world = await World.of(ids, { maxPendingProposals: 2, maxPendingReads: 2 })
   const { node } = world.at('a')

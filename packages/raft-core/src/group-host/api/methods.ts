@@ -86,7 +86,10 @@ export function methodsOf<Group extends HostedGroup>(host: Host<Group>): Running
       }),
     setPeers: (peers) => host.setPeers(processesFrom(peers)),
     status: () => statusOf(host),
-    metrics: () => [...hostMetrics(statusOf(host)), ...host.totals.toMetrics()],
+    metrics: () => [
+      ...hostMetrics(statusOf(host), { isStopped: host.signal.aborted }),
+      ...host.totals.toMetrics(),
+    ],
     stopped: host.stopped,
     close: () => host.close(),
     [Symbol.asyncDispose]: () => host.close(),

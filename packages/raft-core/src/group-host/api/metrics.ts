@@ -4,6 +4,7 @@ import type { HostedGroup, RunningGroupHost } from '../contract.ts'
 /** Returns the gauges for a host's status. None has a label per group. */
 export function hostMetrics(
   status: ReturnType<RunningGroupHost<HostedGroup>['status']>,
+  { isStopped }: { readonly isStopped: boolean },
 ): readonly Metric[] {
   const peers = status.peers.map(({ id, state }) => ({
     labels: { peer: id },
@@ -23,7 +24,7 @@ export function hostMetrics(
     [
       'groups_leaderless',
       'Groups that know no leader, or cannot elect one.',
-      status.leaderless.length,
+      isStopped ? status.groups : status.leaderless.length,
     ],
     ['groups_failed', 'Groups that have failed.', status.failed.length],
     ['waiting_calls', 'Calls that wait because of maxLoadedGroups.', status.waitingCalls],
