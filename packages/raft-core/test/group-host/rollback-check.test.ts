@@ -211,3 +211,15 @@ test('unloaded records stay valid only through consecutive runs that unload', as
   for (const options of runs) epochs.push((await a.start(options)).check.unloadEpoch)
   expect(epochs.map((epoch) => epoch && epochs.indexOf(epoch))).toEqual([0, 0, undefined, 3, 4])
 })
+
+test('an accepted rollback is not reported later if both processes crash before they save', async () => {
+  const [a, b] = await startRolledBack(true)
+  await b.check.save()
+  b.sendTo(a)
+  a.sendTo(b)
+  await a.start({ allowRollback: true })
+  b.sendTo(a)
+  await a.restart()
+  await b.start()
+  expect(b.sendTo(a)).toBeUndefined()
+})

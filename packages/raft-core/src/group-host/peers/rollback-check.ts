@@ -103,7 +103,10 @@ export class RollbackCheck {
     const writer = new Writer(40)
     const ours = this.#isUsed() ? [this.#run, this.#catalog.writes] : NO_COUNT
     const theirs = this.#counts.get(peer) ?? NO_COUNT
-    for (const value of [...ours, ...theirs, this.#checked.get(peer) ?? 0]) writer.u64(value)
+    // The peer must repeat an accepted count until it is stored here, because its crash can bring that count back.
+    const isUnsaved = this.#accepted.has(peer) && !this.isSettled(peer)
+    const checkedRun = isUnsaved ? 0 : (this.#checked.get(peer) ?? 0)
+    for (const value of [...ours, ...theirs, checkedRun]) writer.u64(value)
     return writer.finish()
   }
 
