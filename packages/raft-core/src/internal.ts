@@ -8,7 +8,7 @@
 // Timers and cancellation
 export { bindContext } from './async-context.ts'
 export { capDelay, runAfter } from './environment.ts'
-export { AbortScope, nextTurn, sleep, unlessAborted } from './waiting.ts'
+export { AbortScope, nextTurn, onAbort, sleep, unlessAborted } from './waiting.ts'
 
 // Running or imitating a node
 export type { UnloadContext } from './contracts/group-context.ts'

@@ -74,25 +74,34 @@ export class AbortScope extends AbortController implements Disposable {
   }
 }
 
-/** Waiters share one listener per signal, to avoid Node's MaxListenersExceededWarning. */
+/** Waiters share one listener per signal, because Node searches its list of listeners on every change. */
 const listenersBySignal = new WeakMap<AbortSignal, AbortListeners>()
 
 class AbortListeners extends Set<() => void> {
-  handleEvent(): void {
+  readonly dispatch = (): void => {
     for (const listener of this) listener()
   }
 }
 
-/** Calls `listener` on abort, or immediately if already aborted. Returns an unsubscribe function. */
-function onAbort(signal: AbortSignal | undefined, listener: () => void): () => void {
+function doNothing(): void {}
+
+/**
+ * Calls `listener` on abort, or immediately if already aborted. Returns an unsubscribe function. Use it
+ * for every signal that a caller passes in.
+ *
+ * @internal
+ */
+export function onAbort(signal: AbortSignal | undefined, listener: () => void): () => void {
   if (signal?.aborted) listener()
-  if (!signal || signal.aborted) return () => {}
+  if (!signal || signal.aborted) return doNothing
   const listeners = listenersBySignal.get(signal) ?? new AbortListeners()
-  listenersBySignal.set(signal, listeners)
-  signal.addEventListener('abort', listeners)
+  if (listeners.size === 0) {
+    listenersBySignal.set(signal, listeners)
+    signal.addEventListener('abort', listeners.dispatch)
+  }
   listeners.add(listener)
   return () => {
     listeners.delete(listener)
-    if (listeners.size === 0) signal.removeEventListener('abort', listeners)
+    if (listeners.size === 0) signal.removeEventListener('abort', listeners.dispatch)
   }
 }

@@ -10,7 +10,7 @@ import {
   type Transport,
   type TransportHandlers,
 } from '@coracle/raft-core'
-import { AbortScope, nextTurn, unlessAborted } from '@coracle/raft-core/internal'
+import { AbortScope, nextTurn, onAbort, unlessAborted } from '@coracle/raft-core/internal'
 import { checkMethods } from '@coracle/raft-core/checks'
 import type { Faults } from './faults.ts'
 import { readUntilAborted } from './snapshot.ts'
@@ -158,13 +158,13 @@ export class MemoryTransport implements Transport {
     this.#streaming.set(to, stream.broken)
     const release = (): void => this.#release(to, stream.broken)
     // Release synchronously on abort, so that the caller can start a new transfer immediately.
-    signal.addEventListener('abort', release, { once: true })
+    const stopListening = onAbort(signal, release)
     const line = new AbortScope(signal, stream.broken.signal).signal
     try {
       await unlessAborted(nextTurn(this.#network.environment), line)
       await unlessAborted(receiver.#receiveSnapshot(altered, openOn(line)), line)
     } finally {
-      signal.removeEventListener('abort', release)
+      stopListening()
       release()
       this.#network.closeStream(stream)
       // Abort the stream, so that a receiver that is still reading fails instead of hanging.

@@ -1,5 +1,5 @@
 import { type StartedNode, startNode, type Term } from '@coracle/raft-core'
-import { awaitReplay } from '@coracle/raft-core/internal'
+import { awaitReplay, onAbort } from '@coracle/raft-core/internal'
 import { checkObject } from '@coracle/raft-core/checks'
 import { noNetwork } from '../network/in-process.ts'
 import { socketNetwork } from '../network/sockets.ts'
@@ -45,14 +45,14 @@ export async function startInThisThread<Result>(
   checkObject('stateMachine', options.stateMachine)
   const lifetime = new Lifetime(settings.environment)
   const abort = (): void => lifetime.interrupt(signal?.reason)
-  signal?.addEventListener('abort', abort)
+  const stopListening = onAbort(signal, abort)
   try {
     return await start(options, settings, lifetime, hooks)
   } catch (error) {
     lifetime.end(error as Error)
     throw (await lifetime.stopped) ?? error
   } finally {
-    signal?.removeEventListener('abort', abort)
+    stopListening()
   }
 }
 

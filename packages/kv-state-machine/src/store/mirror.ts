@@ -1,6 +1,6 @@
 /** Keeps a Map in sync with a key range. Lists the range again if the history was compacted. */
 import { type Environment, RaftError, type Waiting } from '@coracle/raft-core'
-import { nextTurn } from '@coracle/raft-core/internal'
+import { nextTurn, onAbort } from '@coracle/raft-core/internal'
 import {
   checkInteger,
   checkOptional,
@@ -77,12 +77,12 @@ class Mirror implements KvMirror {
     await this.#apply(await this.#list({ consistency, ...(signal && { signal }) }))
     signal?.throwIfAborted()
     const abort = (): void => this.#end.abort(signal?.reason)
-    signal?.addEventListener('abort', abort)
+    const stopListening = onAbort(signal, abort)
     this.#context.dependents.add(this.#end)
     this.#following = this.#follow(onChange)
       .catch((error: unknown) => this.#end.abort(error))
       .finally(() => {
-        signal?.removeEventListener('abort', abort)
+        stopListening()
         for (const check of this.#waiting) check()
       })
   }
@@ -101,7 +101,7 @@ class Mirror implements KvMirror {
     })
     const stopPolling = environment.every(PROGRESS_POLL_MS, check)
     this.#waiting.add(check)
-    signal?.addEventListener('abort', check)
+    const stopListening = onAbort(signal, check)
     try {
       while (this.revision < revision) {
         signal?.throwIfAborted()
@@ -118,7 +118,7 @@ class Mirror implements KvMirror {
       cancel()
       stopPolling()
       this.#waiting.delete(check)
-      signal?.removeEventListener('abort', check)
+      stopListening()
     }
   }
 

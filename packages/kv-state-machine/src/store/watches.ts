@@ -1,6 +1,6 @@
 /** Watch streams as async iterators, with backpressure. */
 import type { Environment } from '@coracle/raft-core'
-import { nextTurn } from '@coracle/raft-core/internal'
+import { nextTurn, onAbort } from '@coracle/raft-core/internal'
 import type { KeyInterval } from '../commands/types.ts'
 import type { KvStateMachine } from '../machine/contract.ts'
 import { isBatchEnd } from '../tasks/task.ts'
@@ -132,7 +132,7 @@ export class Watches {
         wake()
       })
     this.#consumers.add(consumer)
-    consumer.signal?.addEventListener('abort', wake)
+    const stopListening = onAbort(consumer.signal, wake)
     try {
       stream.watch(request, {
         events(batch) {
@@ -162,7 +162,7 @@ export class Watches {
     } finally {
       stream[Symbol.dispose]()
       this.#consumers.delete(consumer)
-      consumer.signal?.removeEventListener('abort', wake)
+      stopListening()
     }
   }
 }

@@ -2,6 +2,7 @@ import { RaftError } from '../errors.ts'
 import type { NodeOptions } from '../options.ts'
 import type { Raft, ReadOutcome } from '../protocol/raft.ts'
 import type { LogIndex, NodeId } from '../types.ts'
+import { onAbort } from '../waiting.ts'
 import { type Consistency, hasMinimumIndex } from './consistency.ts'
 import { COUNTER, type MetricRecorder } from './metrics/recorder.ts'
 
@@ -96,16 +97,16 @@ export class Reads {
       )
     }
     return new Promise((resolve, reject) => {
-      const finish = (): void => signal?.removeEventListener('abort', abort)
+      signal?.throwIfAborted()
       const read: Read = {
         deadline,
         settled: false,
         resolve: (reached) => {
-          finish()
+          stopListening()
           resolve(reached)
         },
         reject: (reason) => {
-          finish()
+          stopListening()
           this.#recorder.count(COUNTER.failedReads)
           reject(reason)
         },
@@ -114,7 +115,7 @@ export class Reads {
       this.#count += 1
       if (index === null) this.#unsent.push(read)
       else this.#wait({ index, requestedAtMs: Number.NEGATIVE_INFINITY, reads: [read] })
-      signal?.addEventListener('abort', abort)
+      const stopListening = onAbort(signal, abort)
     })
   }
 

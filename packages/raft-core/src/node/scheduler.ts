@@ -1,6 +1,7 @@
 import { bindContext } from '../async-context.ts'
 import type { Environment } from '../environment.ts'
 import { RaftError } from '../errors.ts'
+import { onAbort } from '../waiting.ts'
 
 interface Job {
   readonly run: () => void
@@ -90,7 +91,7 @@ export class Scheduler {
     if (this.#stopped !== null) return Promise.reject(this.#stopped)
     return new Promise((resolve, reject) => {
       const end = (): void => {
-        signal?.removeEventListener('abort', abort)
+        stopListening()
         this.#attempts = this.#attempts.filter((other) => other !== job)
       }
       const cancel = (reason: unknown): void => {
@@ -111,7 +112,7 @@ export class Scheduler {
       }
       const job: Job = { run, cancel }
       if (signal?.aborted === true) return abort()
-      signal?.addEventListener('abort', abort)
+      const stopListening = onAbort(signal, abort)
       this.#attempts.push(job)
       this.request()
     })

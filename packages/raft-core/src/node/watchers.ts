@@ -1,3 +1,4 @@
+import { onAbort } from '../waiting.ts'
 import type { Waiting } from './requests.ts'
 import type { NodeStatus } from './status.ts'
 
@@ -55,7 +56,7 @@ export class Watchers {
     const watcher: Watcher = { isNew: !this.#isOver, wake: () => {} }
     const wake = (): void => watcher.wake()
     this.#watchers.add(watcher)
-    signal?.addEventListener('abort', wake)
+    const stopListening = onAbort(signal, wake)
     try {
       for (;;) {
         signal?.throwIfAborted()
@@ -70,7 +71,7 @@ export class Watchers {
       }
     } finally {
       this.#watchers.delete(watcher)
-      signal?.removeEventListener('abort', wake)
+      stopListening()
     }
   }
 }

@@ -1,3 +1,5 @@
+import { onAbort } from '@coracle/raft-core/internal'
+
 /** A condition variable that wakes all waiters. */
 export class Notifier {
   readonly #waiters = new Set<() => void>()
@@ -8,10 +10,10 @@ export class Notifier {
     let wake = (): void => {}
     const woken = new Promise<void>((resolve) => (wake = resolve))
     this.#waiters.add(wake)
-    signal?.addEventListener('abort', wake)
+    const stopListening = onAbort(signal, wake)
     await woken
     this.#waiters.delete(wake)
-    signal?.removeEventListener('abort', wake)
+    stopListening()
     signal?.throwIfAborted()
   }
 

@@ -1,5 +1,5 @@
 import type { LogIndex, NodeStatus, RaftError, Term } from '@coracle/raft-core'
-import { bindContext } from '@coracle/raft-core/internal'
+import { bindContext, onAbort } from '@coracle/raft-core/internal'
 import { encode } from '../codec/encode.ts'
 import { bytesOf } from '../codec/packed.ts'
 import { ReplicaError } from '../errors.ts'
@@ -224,9 +224,9 @@ export class Session {
 function abortable({ resolve, reject }: Caller, signal: AbortSignal): Caller {
   const abort = (): void => reject(signal.reason)
   const releasing = (settle: (value: unknown) => void) => (value: unknown) => {
-    signal.removeEventListener('abort', abort)
+    stopListening()
     settle(value)
   }
-  signal.addEventListener('abort', abort, { once: true })
+  const stopListening = onAbort(signal, abort)
   return { resolve: releasing(resolve), reject: releasing(reject) }
 }

@@ -1,3 +1,4 @@
+import { onAbort } from '@coracle/raft-core/internal'
 import { ErrorCodec, type SentError } from './errors.ts'
 
 /** Functions that another thread can call. The argument and the result must be cloneable. */
@@ -88,9 +89,7 @@ export class Channel<Local extends Calls<Local>, Remote extends Calls<Remote>> {
     this.#send(['call', id, name, input, signal !== undefined])
     if (signal === undefined) return result
     const abort = (): void => this.#send(['abort', id, this.errors.encode(signal.reason)])
-    if (signal.aborted) abort()
-    signal.addEventListener('abort', abort)
-    return result.finally(() => signal.removeEventListener('abort', abort))
+    return result.finally(onAbort(signal, abort))
   }
 
   /** Calls a synchronous handler without waiting for a response. */
