@@ -109,8 +109,8 @@ export async function readBackup(
  * clusters reject each other's members.
  *
  * Rejects with a RangeError if the backup is corrupt, or with `WRONG_STORAGE` if the directory
- * contains data. In both cases nothing is restored. If `firstCommands` fails or is interrupted, no
- * member starts on the restored data. Delete it before you try again.
+ * contains data. In both cases nothing is restored. After any other failure or a crash, no member
+ * starts on partly restored data. Delete it before you try again.
  *
  * @example
  * await restoreBackup(createReadStream('orders.backup'), { location: './data' })

@@ -2,6 +2,7 @@ import { buffer } from 'node:stream/consumers'
 import { bumpRevision, kvStateMachine, startKvStore } from '@coracle/kv-state-machine'
 import { type MemoryDisk, memoryDisk } from '@coracle/storage-memory'
 import { virtualTime } from '@coracle/test-clock'
+import { failEachStep, FAULTS } from '@coracle/tooling-vitest/fail-each-step'
 import { expect, onTestFinished, test, vi } from 'vitest'
 import { recoverMember, restoreBackup, startMember } from '../../src/index.ts'
 import { startFleet } from '../machines.ts'
@@ -71,4 +72,35 @@ test('no member starts on a restore whose first commands failed', async () => {
   await expect(restoreBackup(backup, options)).rejects.toThrow('delete the restored data')
   await options.storage.close()
   await expect(start({ storage: disk.open() })).rejects.toThrow('repeat the restore')
+})
+
+test.each(FAULTS)(
+  'after any %s in a restore, no member starts without the first commands',
+  async (fault) => {
+    const backup = await buffer((await start({})).backup())
+    await failEachStep(fault, async (steps) => {
+      const disk = memoryDisk()
+      async function restore(): Promise<void> {
+        await using storage = steps.intercept(disk.open(), ['load', 'append', 'writeSnapshot'])
+        await restoreBackup(backup, { storage, firstCommands })
+      }
+      const isDone = await steps.run(restore)
+      // This succeeds only if the storage is still empty.
+      await Promise.allSettled([restore()])
+      const outcome = await start({ storage: disk.open() }).then(
+        async ({ node }) => (await node.propose(COMMAND)).result,
+        String,
+      )
+      expect(outcome).toBeOneOf(isDone ? [2] : [2, expect.stringContaining('repeat the restore')])
+    })
+  },
+)
+
+test('a corrupt backup leaves no ID in the storage', async () => {
+  const backup = await buffer((await start({})).backup())
+  const disk = memoryDisk()
+  const storage = disk.open()
+  await expect(restoreBackup(backup.subarray(0, -1), { storage })).rejects.toThrow(RangeError)
+  await storage.close()
+  expect(await disk.open().load()).toEqual(await memoryDisk().open().load())
 })

@@ -77,7 +77,7 @@ export interface Import {
   readonly position: Position
   readonly environment: Environment
   readonly firstCommands?: FirstCommands | undefined
-  /** Leaves the storage empty, instead of incomplete, if the snapshot is not written. Default false. */
+  /** Leaves the storage empty, instead of incomplete, until all chunks are read. Default false. */
   readonly staysEmptyOnFailure?: boolean
 }
 
@@ -96,15 +96,17 @@ export async function importSnapshot(
   const owner = { node: peer.id, cluster: drawClusterId(() => environment.random()) }
   const hardState = { term, votedFor: null, commitIndex: position.index }
   const incomplete = { ...hardState, commitIndex: INCOMPLETE_COPY }
-  await storage.append({
-    reset: null,
-    entries: [],
-    hardState: staysEmptyOnFailure ? null : incomplete,
-    owner,
-  })
+  const markIncomplete = (): Promise<void> | undefined =>
+    storage.append({ reset: null, entries: [], hardState: incomplete, owner })
+  // The storage commits the snapshot only when the stream ends, so the mark still precedes it.
+  async function* markingAtEnd(): AsyncGenerator<Uint8Array> {
+    yield* chunks
+    await markIncomplete()
+  }
+  if (!staysEmptyOnFailure) await markIncomplete()
   const membership = bootstrapMembership([peer])
   const snapshot = { position, membership, membershipIndex: position.index }
-  await storage.writeSnapshot(snapshot, chunks)
+  await storage.writeSnapshot(snapshot, staysEmptyOnFailure ? markingAtEnd() : chunks)
   await storage.append({
     reset: position,
     entries: [],

@@ -14,14 +14,17 @@ import { withClusterId } from './snapshots/durable-state.ts'
  */
 export type FirstCommands = (data: RecoveredData) => Promise<readonly Uint8Array[]>
 
-/** The data of a stopped node, directly after its recovery or restore. */
+/** The data of a stopped node, as its recovery or restore leaves it. */
 export interface RecoveredData {
   readonly storage: Pick<Storage, 'entries' | 'readSnapshot'>
   /** The metadata of the snapshot in `storage`, or null if there is none. */
   readonly snapshot: DurableSnapshotMeta | null
   /** The position of the last log entry. The entire log is committed. */
   readonly last: Position
-  /** The node's durable state machine, if one was passed. Its snapshot is already loaded. */
+  /**
+   * The node's durable state machine, if one was passed. Its snapshot is already loaded. Do not call
+   * `persist`, because a recovery becomes durable only together with the commands.
+   */
   readonly stateMachine: DurableStateMachine | undefined
   /** The last index in the snapshot of `stateMachine`, or 0 if there is none. */
   readonly appliedIndex: LogIndex
@@ -38,15 +41,24 @@ export async function commitFirstCommands(
   data: RecoveredData & { readonly storage: Storage },
   { hardState, owner }: Pick<Stored, 'hardState' | 'owner'>,
 ): Promise<void> {
+  const entries = await createFirstEntries(firstCommands, data, owner)
+  const commitIndex = data.last.index + entries.length
+  await data.storage.append({ reset: null, entries, hardState: { ...hardState, commitIndex } })
+}
+
+/** Returns the first commands as the entries that follow `data.last`. */
+export async function createFirstEntries(
+  firstCommands: FirstCommands,
+  data: RecoveredData,
+  owner: Stored['owner'],
+): Promise<readonly Entry[]> {
   const { term, index } = data.last
   const snapshot = data.snapshot && withClusterId(data.snapshot, owner?.cluster ?? null)
   const commands = await firstCommands({ ...data, snapshot })
-  const entries = commands.map((command, at): Entry => ({
+  return commands.map((command, at): Entry => ({
     type: 'command',
     term,
     index: index + 1 + at,
     data: command,
   }))
-  const commitIndex = index + entries.length
-  await data.storage.append({ reset: null, entries, hardState: { ...hardState, commitIndex } })
 }

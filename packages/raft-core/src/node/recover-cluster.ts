@@ -2,7 +2,7 @@ import { checkMethods, checkObject, checkOptional } from '../checks.ts'
 import { encodeMembership } from '../codec/records.ts'
 import type { DurableStateMachine } from '../contracts/durable-state-machine.ts'
 import type { StateMachine } from '../contracts/state-machine.ts'
-import type { AppendBatch, Storage, Stored } from '../contracts/storage.ts'
+import type { Storage, Stored } from '../contracts/storage.ts'
 import { RaftError } from '../errors.ts'
 import { resolveOptions } from '../options.ts'
 import { CLUSTER_ID_INDEX } from '../protocol/cluster-id.ts'
@@ -12,14 +12,16 @@ import { RECOVERY_TERM_STEP } from '../protocol/removal.ts'
 import {
   bootstrapMembership,
   type ClusterId,
+  type Entry,
   type LogIndex,
   type Membership,
   type NodeId,
   type Peer,
   type Position,
 } from '../types.ts'
+import { wrapStorage } from '../wrap.ts'
 import { checkStorage, idFrom, peersFrom } from './arguments.ts'
-import { commitFirstCommands, type FirstCommands } from './first-commands.ts'
+import { createFirstEntries, type FirstCommands } from './first-commands.ts'
 import { checkNoGap, openState } from './inspect-state.ts'
 import { checkOwner } from './owner.ts'
 import { indexOf } from './snapshots/state-snapshots.ts'
@@ -49,7 +51,7 @@ export interface RecoveryOptions {
    */
   readonly stateMachine?: DurableStateMachine | StateMachine
   /**
-   * Commands to commit directly after the recovery. For a key-value store, pass `bumpRevision()`
+   * Commands to commit atomically with the recovery. For a key-value store, pass `bumpRevision()`
    * from `@coracle/kv-state-machine`. If the function rejects, the node is recovered without the
    * commands, and the recovery can be repeated.
    */
@@ -133,31 +135,45 @@ export async function recoverCluster(
   const membership = recoveredMembership(previous, options.members)
   const position = { term: survivor.term + RECOVERY_TERM_STEP, index: survivor.lastIndex + 1 }
   // The survivor votes for itself, so that no other node can win this term.
-  const hardState = { term: position.term, votedFor: id, commitIndex: position.index }
+  const hardState = { term: position.term, votedFor: id }
   const cluster = position.index === CLUSTER_ID_INDEX ? options.newClusterId : undefined
   const newOwner = cluster === undefined ? {} : { owner: { node: id, cluster } }
-  const batch: AppendBatch = {
-    ...newOwner,
-    // The node may have crashed after storing a snapshot but before truncating its log. If so,
-    // truncate the log now.
-    reset: append?.reset ?? null,
-    entries: [{ ...position, type: 'membership', data: encodeMembership(membership) }],
-    hardState,
+  const entry: Entry = { ...position, type: 'membership', data: encodeMembership(membership) }
+  const data = {
+    storage: withLastEntry(storage, entry),
+    snapshot: stored.snapshot,
+    last: position,
+    stateMachine: state?.durable,
+    appliedIndex: state?.durable ? indexOf(state.own) : 0,
   }
-  await storage.append(batch)
-  if (firstCommands) {
-    const durable = state?.durable
-    const appliedIndex = durable ? indexOf(state.own) : 0
-    const data = {
-      storage,
-      snapshot: stored.snapshot,
-      last: position,
-      stateMachine: durable,
-      appliedIndex,
-    }
-    await commitFirstCommands(firstCommands, data, { ...stored, ...newOwner, hardState })
+  let commands: readonly Entry[] = []
+  try {
+    if (firstCommands)
+      commands = await createFirstEntries(firstCommands, data, newOwner.owner ?? stored.owner)
+  } finally {
+    // One batch, so that a crash cannot leave the node recovered without its first commands.
+    await storage.append({
+      ...newOwner,
+      // The node may have crashed after storing a snapshot but before truncating its log. If so,
+      // truncate the log now.
+      reset: append?.reset ?? null,
+      entries: [entry, ...commands],
+      hardState: { ...hardState, commitIndex: position.index + commands.length },
+    })
   }
   return { membership, previous, position, knownCommitted: survivor.commitIndex }
+}
+
+/** Reads the storage as if `last` were already appended. */
+function withLastEntry(storage: Storage, last: Entry): Storage {
+  return wrapStorage(storage, {
+    async entries(from, to, options) {
+      if (to !== last.index + 1) return await storage.entries(from, to, options)
+      if (from === last.index) return [last]
+      const stored = await storage.entries(from, last.index, options)
+      return from + stored.length === last.index ? [...stored, last] : stored
+    },
+  })
 }
 
 /** Creates a protocol instance from stored state. Throws if the state is inconsistent. */

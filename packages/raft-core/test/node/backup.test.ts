@@ -222,6 +222,21 @@ describe('restoreNode', () => {
     expect(await termOn('1970-01-01')).toBeGreaterThan(1e6)
   })
 
+  test("raises the backup's term if the clock is behind it", async () => {
+    const on = (date: string) => ({
+      environment: { ...systemEnvironment(), timeOfDay: () => Date.parse(date) },
+    })
+    await using world = new World()
+    const { node } = await world.start(
+      'a',
+      {},
+      await restore(await sampleBackup(), on('2026-01-02')),
+    )
+    const backup = await finish(world, bytesOf(node.backup()))
+    const { hardState } = await restore(backup, on('2026-01-01'))
+    expect(hardState.term).toBeGreaterThan(node.status().term)
+  })
+
   test('stores no snapshot from a backup that is cut or changed at any byte', async () => {
     const backup = await sampleBackup()
     for (const [at, byte] of backup.entries())
@@ -231,24 +246,6 @@ describe('restoreNode', () => {
         expect(disk.snapshot).toBeNull()
       }
   })
-
-  test.each([1, 2])(
-    'leaves a storage on which no node starts after a crash (%i appends)',
-    async (count) => {
-      const disk = new Disk()
-      const append = disk.append.bind(disk)
-      let left = count
-      disk.append = (batch) => {
-        if (left-- === 0) throw new Error('power loss')
-        append(batch)
-      }
-      const firstCommands = async () => [text('first')]
-      await expect(restore(await sampleBackup(), { firstCommands }, disk)).rejects.toThrow(
-        'power loss',
-      )
-      await expect(new World().start('a', {}, disk)).rejects.toThrow('incomplete copy')
-    },
-  )
 
   test('leaves a storage with data unchanged, and closes the backup', async () => {
     const backup = await sampleBackup()

@@ -1,8 +1,11 @@
+import { failEachStep, FAULTS } from '@coracle/tooling-vitest/fail-each-step'
 import { expect, test, vi } from 'vitest'
 import { copyStorage, type Entry, recoverCluster } from '../../src/index.ts'
+import { INCOMPLETE_COPY } from '../../src/node/owner.ts'
 import { Disk } from '../support/disk.ts'
 import { text, voters } from '../support/messages.ts'
 import { Server } from '../support/server.ts'
+import { withSteps } from '../support/steps.ts'
 import { TestStorage, World } from '../support/world.ts'
 
 const NOTHING = { reset: null, entries: [], hardState: null }
@@ -58,16 +61,23 @@ test.each([
   expect(Math.max(...append.mock.calls.map(([{ entries }]) => entries.length))).toBe(limit)
 })
 
-// copyStorage performs five writes here: a marker that flags the copy as incomplete, the snapshot,
-// two batches of entries, and the hard state. Interrupt it after each of the first four.
-test.each([1, 2, 3, 4])('a partial copy is rejected (completed writes: %i)', async (completed) => {
+test.each(FAULTS)('after any %s, a copy is empty, complete or marked as incomplete', (fault) =>
+  failEachStep(fault, async (steps) => {
+    const [from, to] = [withSteps(steps, source(3)), withSteps(steps, empty())]
+    const before = contentOf(from)
+    const isDone = await steps.run(() => copyStorage(from, to))
+    const marked = expect.objectContaining({
+      hardState: { ...from.disk.hardState, commitIndex: INCOMPLETE_COPY },
+    })
+    expect(contentOf(from)).toEqual(before)
+    expect(contentOf(to)).toBeOneOf(isDone ? [before] : [before, marked, contentOf(empty())])
+  }),
+)
+
+test('an incomplete copy is rejected', async () => {
   const [from, to] = [source(), empty()]
   const cause = new Error('disk full')
-  let writes = 0
-  for (const gate of [to.appends, to.snapshotWrites])
-    gate.pass = async () => {
-      if (++writes > completed) throw cause
-    }
+  to.snapshotWrites.failure = cause
   const message = expect.stringContaining('The source is unchanged: delete the target')
   await expect(copyStorage(from, to)).rejects.toMatchObject({ cause, message })
 

@@ -116,6 +116,35 @@ test('recoverCluster commits the first commands in the term of the recovery', as
   ])
 })
 
+test.each([
+  [4, 7, 1_000, [4, 5, 6]],
+  [4, 7, 1, [4]],
+  [4, 6, 1_000, [4, 5]],
+  [6, 7, 1, [6]],
+])(
+  'firstCommands reads the recovered log from %i to %i (%i bytes)',
+  async (from, to, maxBytes, indexes) => {
+    const disk = survivor()
+    let read: unknown
+    await recover(disk, {
+      async firstCommands({ storage }) {
+        read = await storage.entries(from, to, { maxBytes })
+        return []
+      },
+    })
+    expect(read).toEqual(disk.entries.filter(({ index }) => indexes.includes(index)))
+  },
+)
+
+test('a node is recovered without the first commands if their function rejects', async () => {
+  const disk = survivor()
+  const failure = new Error('bug')
+  await expect(recover(disk, { firstCommands: () => Promise.reject(failure) })).rejects.toBe(
+    failure,
+  )
+  expect(disk.hardState).toMatchObject({ term: 1_000_004, commitIndex: 6 })
+})
+
 describe('recoverCluster validation', () => {
   const cases: [string, () => Disk, Parameters<typeof recover>[1], RegExp][] = [
     ['possibly uncommitted entries', survivor, { commitUncertain: false }, /entries 4 to 5/],

@@ -117,16 +117,6 @@ test('a second copy needs space for only one', async () => {
   expect([storage.disk.snapshot?.bytes, warnings]).toEqual([text('["x","y"]'), []])
 })
 
-test('startup keeps a restored snapshot until its sync point is durable', async () => {
-  await using world = await World.of(['a'], OPTIONS)
-  await write(world, numbers(7))
-  const stateMachine = new SyncedListMachine()
-  stateMachine.syncs.failure = new Error('power failure')
-  await expect(world.restart('a', { ...OPTIONS, stateMachine })).rejects.toThrow('power failure')
-  await losePower(world, 'a', emptyDatabase())
-  expect(machineOf(world, 'a').state).toEqual(numbers(7))
-})
-
 test('a state machine can start to use sync points', async () => {
   await using world = await World.of(['a'], OPTIONS)
   await write(world, numbers(7))
