@@ -94,8 +94,8 @@ export interface ProtocolOptions {
    */
   readonly maxPendingReads: number
   /**
-   * A learner can be promoted to voter only if it is at most this many entries behind the leader.
-   * Default 1000.
+   * The number of entries that a healthy member may have left to apply. A learner that lacks more entries
+   * is promoted only if it is less than an election timeout behind the leader. Default 1000.
    */
   readonly maxPromotionLag: number
   /**

@@ -3,7 +3,11 @@
  *
  * Progress is measured in rounds. A round ends when the peer has all entries that the leader had when
  * the round began. The peer has caught up when a round takes less than an election timeout. Counting
- * the missing entries would not be enough, because a few entries can contain gigabytes.
+ * the missing entries would not be enough, because a few entries can contain gigabytes, and a
+ * busy, distant peer always has many in flight.
+ *
+ * A peer acknowledges snapshots and entries before its state machine has loaded them, which can take
+ * long or fail. It must therefore also report that it is healthy (see `reportedPriority`).
  */
 import type { NodeId } from '../types.ts'
 import { isRecentlyActive } from './check-quorum.ts'
@@ -16,20 +20,25 @@ const MAX_SLOW_ROUNDS = 10
 /** The rule for every automatic promotion. */
 export function isCaughtUp(raft: RaftState, peer: Progress): boolean {
   return (
+    peer.isHealthy &&
+    isRecentlyActive(raft, peer) &&
     peer.catchUpTicks < peer.catchUpLimitTicks &&
     peer.matchIndex >= raft.memberships.currentIndex &&
-    isWithinPromotionLag(raft, peer.id)
+    // A peer with slow rounds may be falling further behind.
+    (peer.slowRounds === 0 || isWithinPromotionLag(raft, peer))
   )
 }
 
-/**
- * The weaker rule for an explicit promotion. The learner must have acknowledged an entry, or one without
- * data would qualify whenever the log is shorter than `maxPromotionLag`.
- */
-export function isWithinPromotionLag(raft: RaftState, id: NodeId): boolean {
+/** The weaker rule for an explicit promotion. */
+export function mayPromote(raft: RaftState, id: NodeId): boolean {
   const peer = progressOf(raft, id)
-  if (peer === null || !isRecentlyActive(raft, peer) || peer.matchIndex === 0) return false
-  return peer.matchIndex + raft.options.maxPromotionLag >= raft.log.lastIndex
+  if (peer === null || !isRecentlyActive(raft, peer)) return false
+  return isCaughtUp(raft, peer) || isWithinPromotionLag(raft, peer)
+}
+
+/** A peer without data must not qualify just because the log is shorter than `maxPromotionLag`. */
+function isWithinPromotionLag({ log, options }: RaftState, { matchIndex }: Progress): boolean {
+  return matchIndex > 0 && matchIndex + options.maxPromotionLag >= log.lastIndex
 }
 
 export function tickCatchUp({ log }: RaftState, peer: Progress): void {

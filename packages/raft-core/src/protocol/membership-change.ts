@@ -1,6 +1,6 @@
 import { encodeMembership } from '../codec/records.ts'
 import type { LogIndex, Membership, MembershipChange, NodeId } from '../types.ts'
-import { isWithinPromotionLag } from './catch-up.ts'
+import { mayPromote } from './catch-up.ts'
 import { hasCommittedInTerm } from './commit.ts'
 import { broadcastHeartbeat } from './heartbeat.ts'
 import { appendToLog } from './log-changes.ts'
@@ -52,7 +52,7 @@ export function planMembership(
       refused: 'invalid',
       why: `the membership has changed: its index is ${memberships.currentIndex}, not ${expectedIndex}`,
     }
-  const next = applyChanges(membership(raft), changes, (id) => isWithinPromotionLag(raft, id))
+  const next = applyChanges(membership(raft), changes, (id) => mayPromote(raft, id))
   return typeof next === 'string' ? { refused: 'invalid', why: next } : next
 }
 

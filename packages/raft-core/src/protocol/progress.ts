@@ -118,8 +118,8 @@ export interface PeerStatus {
    */
   readonly foreign?: boolean
   /**
-   * Whether the peer keeps up with the log, so that promoting it would not delay commits (thesis 4.2.1).
-   * Only custom `RaftNode` implementations can omit it.
+   * Whether the peer has loaded its state and keeps up with the log, so that it could serve as a voter
+   * (thesis 4.2.1). Only custom `RaftNode` implementations can omit it.
    */
   readonly isCaughtUp?: boolean
 }

@@ -16,7 +16,7 @@ import type {
 } from '../types.ts'
 import { noteLoss } from './blocked-replication.ts'
 import { awaitInitialMember, isBootstrapBlocked, silentInitialMembers } from './bootstrap.ts'
-import { isCaughtUp, isWithinPromotionLag } from './catch-up.ts'
+import { isCaughtUp, mayPromote } from './catch-up.ts'
 import { isRecentlyActive } from './check-quorum.ts'
 import { advanceCommitIndex, sendCommitIndex } from './commit.ts'
 import { type Effects, finishWrite, isUnsaved, takeEffects, takeFinalWrite } from './effects.ts'
@@ -527,7 +527,7 @@ export class Raft {
 
   /** Whether an explicit promotion would be accepted. To choose its moment, use `isCaughtUp` in `peers`. */
   hasCaughtUp(id: NodeId): boolean {
-    return isWithinPromotionLag(this.#raft, id)
+    return mayPromote(this.#raft, id)
   }
 
   get peers(): readonly PeerStatus[] {

@@ -1,60 +1,59 @@
 import { expect, test } from 'vitest'
 import { text } from '../support/messages.ts'
-import { watchOutcome, World } from '../support/world.ts'
+import { Gate, ListMachine, watchOutcome, World } from '../support/world.ts'
 
 const ELECTION_TICKS = 10
 
-/** Starts the leader a and the learner b, whose disk then writes only when the test lets it. */
+/** Starts the leader a and the learner b, whose acknowledgements then arrive only when the test lets them. */
 async function startLearner(world: World) {
   const { node } = world.at('a')
-  const { storage } = await world.start('b', { contacts: [{ id: 'a', address: 'at-a' }] })
+  await world.start('b', { contacts: [{ id: 'a', address: 'at-a' }] })
   watchOutcome(node.changeMembership([{ type: 'add-learner', peer: { id: 'b', address: 'at-b' } }]))
   await world.tick(3)
-  storage.appends.isShut = true
+  world.loses = ({ type }) => type === 'append-entries-reply'
   const write = async (ticks: number) => {
     watchOutcome(node.propose(text('x')))
     await world.settle()
     await world.tick(ticks)
   }
-  const storeBatch = async () => {
-    storage.appends.open()
-    storage.appends.isShut = true
-    await world.settle()
+  const acknowledgeEntry = async () => {
+    const reply = world.sent.findLast((message) => message.type === 'append-entries-reply')!
+    await world.deliver({ ...reply, index: node.status().peers[0]!.matchIndex + 1 })
   }
-  return { node, write, storeBatch, isCaughtUp: () => node.status().peers[0]?.isCaughtUp }
+  return { node, write, acknowledgeEntry, isCaughtUp: () => node.status().peers[0]?.isCaughtUp }
 }
 
 test('a learner that lacks one entry is caught up only after a fast round', async () => {
   await using world = await World.of(['a'])
-  const { write, storeBatch, isCaughtUp } = await startLearner(world)
+  const { write, acknowledgeEntry, isCaughtUp } = await startLearner(world)
   await write(0)
   await write(ELECTION_TICKS)
-  await storeBatch()
+  await acknowledgeEntry()
   expect(isCaughtUp()).toBe(false)
   await write(ELECTION_TICKS - 1)
-  await storeBatch()
+  await acknowledgeEntry()
   expect(isCaughtUp()).toBe(true)
 })
 
 test('a learner is not caught up while it lacks an entry for an election timeout', async () => {
   await using world = await World.of(['a'])
-  const { write, storeBatch, isCaughtUp } = await startLearner(world)
+  const { write, acknowledgeEntry, isCaughtUp } = await startLearner(world)
   await world.tick(2 * ELECTION_TICKS)
   await write(ELECTION_TICKS - 1)
   expect(isCaughtUp()).toBe(true)
   await world.tick()
   expect(isCaughtUp()).toBe(false)
-  await storeBatch()
+  await acknowledgeEntry()
   expect(isCaughtUp()).toBe(true)
 })
 
 test('after ten slow rounds, a learner is caught up only while it keeps its pace', async () => {
   await using world = await World.of(['a'])
-  const { write, storeBatch, isCaughtUp } = await startLearner(world)
+  const { write, acknowledgeEntry, isCaughtUp } = await startLearner(world)
   await write(0)
   for (let round = 0; round < 10; round++) {
     await write(15)
-    await storeBatch()
+    await acknowledgeEntry()
   }
   await world.tick(14)
   expect(isCaughtUp()).toBe(true)
@@ -85,4 +84,56 @@ test('an explicit promotion needs only maxPromotionLag', async () => {
   watchOutcome(node.changeMembership([{ type: 'promote-learner', id: 'b' }]))
   await world.settle()
   expect(node.status().membership.voters).toEqual(['a', 'b'])
+})
+
+test('a short round suffices for a promotion, however many entries are in flight', async () => {
+  await using world = await World.of(['a'], { maxPromotionLag: 1 })
+  const { node, write, acknowledgeEntry } = await startLearner(world)
+  await write(0)
+  watchOutcome(node.addMember({ id: 'b', address: 'at-b' }))
+  for (let count = 0; count < 5; count++) await write(0)
+  await acknowledgeEntry()
+  expect(node.status().membership.voters).toEqual(['a', 'b'])
+})
+
+test('slow rounds do not suffice beyond maxPromotionLag', async () => {
+  await using world = await World.of(['a'], { maxPromotionLag: 0 })
+  const { write, acknowledgeEntry, isCaughtUp } = await startLearner(world)
+  await write(0)
+  for (let round = 0; round < 10; round++) {
+    await write(15)
+    await acknowledgeEntry()
+  }
+  expect(isCaughtUp()).toBe(false)
+})
+
+test('a learner is caught up directly after a slow write', async () => {
+  await using world = await World.of(['a'])
+  const { write, isCaughtUp } = await startLearner(world)
+  world.heal()
+  world.at('b').storage.appends.isShut = true
+  await write(ELECTION_TICKS + 1)
+  world.at('b').storage.appends.open()
+  await world.tick(2)
+  expect(isCaughtUp()).toBe(true)
+})
+
+test.each([
+  ['succeeds', null, ['a', 'b']],
+  ['fails', new Error('the database is full'), ['a']],
+])('a learner is not promoted during a snapshot load that %s', async (_, failure, voters) => {
+  await using world = await World.of(['a'], { keepEntries: 0 })
+  const { node } = world.at('a')
+  watchOutcome(node.snapshot())
+  const load = Object.assign(new Gate(), { isShut: true, failure })
+  const stateMachine = new ListMachine()
+  const restore = stateMachine.restore.bind(stateMachine)
+  stateMachine.restore = (chunks) => restore(chunks).then(() => load.pass())
+  await world.start('b', { stateMachine, contacts: [{ id: 'a', address: 'at-a' }] })
+  watchOutcome(node.addMember({ id: 'b', address: 'at-b' }))
+  await world.tick(3 * ELECTION_TICKS)
+  const duringLoad = node.status().membership.voters
+  load.open()
+  await world.tick(3)
+  expect([duringLoad, node.status().membership.voters]).toEqual([['a'], voters])
 })

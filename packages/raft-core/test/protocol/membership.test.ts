@@ -167,11 +167,13 @@ describe('membership changes', () => {
     expect(change(a, { type: 'remove', id: 'b' })).toMatchObject({ refused: 'pending' })
   })
 
-  test('a learner may lag by up to maxPromotionLag entries', () => {
+  test('a slow learner may lag by up to maxPromotionLag entries', () => {
     const a = leader({ maxPromotionLag: 1 }, withLearners('c'))
     a.propose('x')
     expect(['c', 'stranger'].map((id) => a.raft.hasCaughtUp(id))).toEqual([true, false])
     a.propose('y')
+    expect(a.raft.hasCaughtUp('c')).toBe(true)
+    a.tick(10)
     expect(a.raft.hasCaughtUp('c')).toBe(false)
   })
 
