@@ -4,6 +4,7 @@ import { virtualWorld } from '@coracle/test-clock'
 import { memoryNetwork } from '@coracle/transport-memory'
 import { expect, test, vi } from 'vitest'
 import {
+  bumpRevision,
   durableKvStateMachine,
   kvStateMachine,
   restoreKvStore,
@@ -70,3 +71,50 @@ test('restoreKvStore names restoreNode for the backup of another state machine',
   })
   await expect(restoreKvStore(memoryStorage(), node.backup(), peer)).rejects.toThrow('restoreNode')
 })
+
+test.each([
+  ['the default', undefined],
+  ['explicit', bumpRevision()],
+])(
+  'two restores onto all members, with %s first commands, repeat no counter',
+  async (_, firstCommands) => {
+    const { kv } = await startCluster()
+    let { revision: highest } = await kv.put('key', 'kept')
+    const bytes: number[] = []
+    for await (const chunk of kv.backup()) bytes.push(...chunk)
+    const membership = ['d', 'e', 'f'].map((id) => ({ id, address: id }))
+    const leases = new Set<unknown>()
+
+    for (const restoredAt of [new Date('2026-01-01'), new Date('2026-01-02')]) {
+      const network = memoryNetwork({ environment: virtualWorld().environment })
+      const start = async (id: string, skewMs: number) => {
+        const environment = {
+          ...virtualWorld().environment,
+          timeOfDay: () => restoredAt.getTime() + skewMs,
+        }
+        const disk = memoryDisk()
+        const empty = disk.open()
+        const options = { id, membership, environment }
+        await restoreKvStore(empty, Uint8Array.from(bytes), {
+          ...options,
+          restoredAt,
+          firstCommands,
+        })
+        await empty.close()
+        return await startKvStore({
+          ...options,
+          storage: disk.open(),
+          transport: network.transport(id),
+        })
+      }
+      await using d = await start('d', -60_000)
+      await using f = await start('f', 60_000)
+      expect((await d.get('key'))?.text).toBe('kept')
+      const { revision } = await f.put('key', 'new')
+      expect(revision).toBeGreaterThan(highest)
+      highest = revision
+      leases.add((await d.leases.grant(60)).id)
+    }
+    expect(leases.size).toBe(2)
+  },
+)

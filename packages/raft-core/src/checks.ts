@@ -90,7 +90,7 @@ export function checkBytes(name: string, value: unknown): void {
 }
 
 /** @internal */
-export function isBytes(value: unknown): boolean {
+export function isBytes(value: unknown): value is Uint8Array {
   return value instanceof Uint8Array || typeOf(value) === 'Uint8Array'
 }
 

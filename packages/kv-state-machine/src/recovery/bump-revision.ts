@@ -29,7 +29,7 @@ export interface BumpRevisionOptions {
    * wall clock, so that it exceeds every lost revision, even after an earlier restore.
    */
   readonly by?: number | undefined
-  /** Provides the wall clock. Defaults to the system environment. */
+  /** Provides the wall clock, unless the restore has `restoredAt`. Defaults to the system environment. */
   readonly environment?: Environment | undefined
 }
 
@@ -57,7 +57,11 @@ export function bumpRevision(options: BumpRevisionOptions = {}): FirstCommands {
   if (by !== undefined) checkInteger('by', by)
   return async (data) => {
     const { revision, alarms } = await findLastState(data)
-    const amount = raiseRevision(revision, by, environment) - revision
+    const { restoredAt } = data
+    const clock = restoredAt
+      ? { ...environment, timeOfDay: () => restoredAt.getTime() }
+      : environment
+    const amount = raiseRevision(revision, by, clock) - revision
     return [...encodeBump(amount, alarms), encodeCheckedTerm(data.last.term)]
   }
 }

@@ -1,5 +1,6 @@
 import {
   type FirstCommands,
+  type RestoreMemberOptions,
   restoreNode,
   type RestoreNodeOptions,
   type Storage,
@@ -13,13 +14,13 @@ import { bumpRevision } from './bump-revision.ts'
  * start on the restored storage.
  *
  * @example
- * await using storage = levelStorage({ location: 'data/d' })
- * await restoreKvStore(storage, createReadStream('kv.backup'), { id: 'd', address: '10.0.0.4:7000' })
+ * await using storage = levelStorage({ location: 'data/a' })
+ * await restoreKvStore(storage, createReadStream('kv.backup'), { id: 'a', membership, restoredAt })
  */
 export function restoreKvStore(
   storage: Storage,
-  backup: AsyncIterable<Uint8Array>,
-  options: RestoreNodeOptions,
+  backup: AsyncIterable<Uint8Array> | Uint8Array,
+  options: RestoreNodeOptions | RestoreMemberOptions,
 ): Promise<void> {
   const bump: FirstCommands = (data) =>
     bumpRevision({ environment: options.environment })(data).catch(explain)

@@ -5,7 +5,13 @@ import type { Storage } from '../contracts/storage.ts'
 import { type Environment, systemEnvironment } from '../environment.ts'
 import { RaftError } from '../errors.ts'
 import { CLUSTER_ID_INDEX, drawClusterId } from '../protocol/cluster-id.ts'
-import { bootstrapMembership, type NodeId, type Peer, type Position } from '../types.ts'
+import {
+  bootstrapMembership,
+  type Membership,
+  type NodeId,
+  type Peer,
+  type Position,
+} from '../types.ts'
 import { warnUnknownOptions } from '../warnings.ts'
 import { checkStorage, checkWaiting, idFrom, textFrom } from './arguments.ts'
 import { commitFirstCommands, type FirstCommands } from './first-commands.ts'
@@ -74,6 +80,8 @@ export async function bootstrapFromState(
 
 export interface Import {
   readonly peer: Peer
+  /** Default: only `peer`. */
+  readonly membership?: Membership
   readonly position: Position
   readonly environment: Environment
   readonly firstCommands?: FirstCommands | undefined
@@ -89,7 +97,14 @@ export interface Import {
 export async function importSnapshot(
   storage: Storage,
   chunks: AsyncIterable<Uint8Array>,
-  { peer, position: { term, index }, environment, firstCommands, staysEmptyOnFailure }: Import,
+  {
+    peer,
+    membership = bootstrapMembership([peer]),
+    position: { term, index },
+    environment,
+    firstCommands,
+    staysEmptyOnFailure,
+  }: Import,
 ): Promise<void> {
   // The first entries are reserved for the initial membership and the cluster id.
   const position = { term, index: Math.max(CLUSTER_ID_INDEX, index) }
@@ -104,7 +119,6 @@ export async function importSnapshot(
     await markIncomplete()
   }
   if (!staysEmptyOnFailure) await markIncomplete()
-  const membership = bootstrapMembership([peer])
   const snapshot = { position, membership, membershipIndex: position.index }
   await storage.writeSnapshot(snapshot, staysEmptyOnFailure ? markingAtEnd() : chunks)
   await storage.append({

@@ -28,6 +28,11 @@ export interface RecoveredData {
   readonly stateMachine: DurableStateMachine | undefined
   /** The last index in the snapshot of `stateMachine`, or 0 if there is none. */
   readonly appliedIndex: LogIndex
+  /**
+   * Set in a restore onto all members. Use it instead of the clock, because every member must return
+   * the same commands.
+   */
+  readonly restoredAt?: Date
 }
 
 /**

@@ -34,6 +34,11 @@ export function findMembershipMistake(options: Configuration, stored: Stored): s
     const cause = membership ? 'is not in membership' : 'has no membership, contacts or stored data'
     return `node ${id} ${cause}, so it waits until a leader adds it with addMember`
   }
+  const everyNode = [...current.peers, ...current.removed]
+  const isAlone = everyNode.every((peer) => peer.id === id)
+  const others = [...(membership?.peers ?? []), ...contacts].filter((peer) => peer.id !== id)
+  const lacksFirstEntry = (history[0]?.index ?? 0) > 1
+  if (isAlone && lacksFirstEntry && others.length > 0) return describeSeparateCluster(id, others)
   if (!membership) return null
   // A program normally keeps passing its initial membership, even after membership changes.
   const { peers } = membership
@@ -44,8 +49,7 @@ export function findMembershipMistake(options: Configuration, stored: Stored): s
   const wasInEffect = initialAndCurrent.some(
     ({ membership: past }) => past.peers.length === peers.length && peers.every(isIn(past.peers)),
   )
-  const everyNode = [...current.peers, ...current.removed]
-  const mayBeCompacted = (history[0]?.index ?? 0) > 1 && peers.every(isIn(everyNode))
+  const mayBeCompacted = lacksFirstEntry && peers.every(isIn(everyNode))
   if (wasInEffect || mayBeCompacted) return null
   const hasMoved = peers.some((peer) => hasId(current.peers, peer.id) && !isIn(everyNode)(peer))
   return (
@@ -65,6 +69,16 @@ export function findMembershipMistake(options: Configuration, stored: Stored): s
 export function advertisedAddress(address: string | undefined, stored: Stored): string | null {
   if (address !== '') return address ?? null
   return storedMemberships(stored).at(-1)?.membership.peers.length === 1 ? '' : null
+}
+
+function describeSeparateCluster(id: NodeId, others: readonly Peer[]): string {
+  const names = [...new Set(others.map((peer) => peer.id))].join(', ')
+  return (
+    `node ${id} is a separate cluster with one member, as after a restore without membership, and ` +
+    `shares no writes with ${names}. To form one cluster, start the others with empty storage and ` +
+    `contacts, and call addMember on ${id}. Alternatively, restore a backup on every member with the ` +
+    'same membership and restoredAt. First save any writes that only the replaced storages have'
+  )
 }
 
 function hasId(peers: readonly Peer[], id: NodeId): boolean {

@@ -19,6 +19,8 @@ export interface NodeStatus {
   /** The index of the first log entry, or `lastIndex + 1` if the log is empty. */
   readonly firstIndex: LogIndex
   readonly lastIndex: LogIndex
+  /** The term of the entry at `lastIndex`. Only custom `RaftNode` implementations can omit it. */
+  readonly lastTerm?: Term
   /** The last entry that is durable on this node. */
   readonly durableIndex: LogIndex
   /** The highest index known to be committed. */
@@ -85,6 +87,7 @@ export function statusOf(
     leader: raft.leader,
     firstIndex: raft.firstIndex,
     lastIndex: raft.lastIndex,
+    lastTerm: raft.termAt(raft.lastIndex),
     durableIndex: raft.durableIndex,
     commitIndex: raft.commitIndex,
     appliedIndex: raft.appliedIndex,

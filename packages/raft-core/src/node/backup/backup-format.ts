@@ -2,16 +2,11 @@
  * The backup of a node or a group: the 16 ASCII bytes `coracle group 1\n`, the term and the index of its
  * snapshot (u64 each), the state machine's snapshot, and a CRC-32 of all that.
  */
+import { checkBytes } from '../../checks.ts'
 import { Reader, Writer } from '../../codec/bytes.ts'
 import { readPosition, writePosition } from '../../codec/records.ts'
 import { joined } from '../../joined.ts'
-import {
-  measured,
-  NOTHING_HELD,
-  prepend,
-  verified,
-  withChecksum,
-} from '../snapshots/snapshot-stream.ts'
+import { NOTHING_HELD, prepend, verified, withChecksum } from '../snapshots/snapshot-stream.ts'
 import type { Position } from '../../types.ts'
 import { findBackupKind, wrongBackupError } from './backup-kind.ts'
 
@@ -27,7 +22,7 @@ export async function* encodeBackup(
   writePosition(header, position)
   const content = prepend(header.finish(), chunks[Symbol.asyncIterator]())
   // A reader may modify or transfer its chunks, which must not affect a snapshot in memory.
-  for await (const chunk of withChecksum(content, { ...NOTHING_HELD })) yield new Uint8Array(chunk)
+  yield* copied(withChecksum(content, { ...NOTHING_HELD }))
 }
 
 /** Passes the snapshot to `use`. Reading its chunks throws a RangeError if the backup is corrupt. */
@@ -35,7 +30,8 @@ export async function decodeBackup(
   backup: AsyncIterable<Uint8Array>,
   use: (position: Position, chunks: AsyncIterable<Uint8Array>) => Promise<void>,
 ): Promise<void> {
-  const source = verified(measured(backup, { bytes: 0 }), { ...NOTHING_HELD }, corrupt)
+  // The source may reuse its buffer, and a storage may keep the chunks.
+  const source = verified(copied(backup), { ...NOTHING_HELD }, corrupt)
   let start: Uint8Array = new Uint8Array()
   while (start.length < HEADER_BYTES) {
     const next = await source.next()
@@ -50,6 +46,13 @@ export async function decodeBackup(
       'this is not the backup of a group or a node, is compressed, or is from a later release; nothing was restored',
     )
   await use(positionIn(header), prepend(start.subarray(HEADER_BYTES), source))
+}
+
+async function* copied(chunks: AsyncIterable<Uint8Array>): AsyncGenerator<Uint8Array> {
+  for await (const chunk of chunks) {
+    checkBytes('a chunk of a snapshot', chunk)
+    yield new Uint8Array(chunk)
+  }
 }
 
 /** The header is read before the checksum is verified, so its numbers may be out of range. */

@@ -1,9 +1,9 @@
-import { checkOptional, wrongType } from '../../checks.ts'
+import { checkOptional, isBytes, wrongType } from '../../checks.ts'
 import type { Storage } from '../../contracts/storage.ts'
 import { type Environment, systemEnvironment } from '../../environment.ts'
 import { RECOVERY_TERM_STEP } from '../../protocol/removal.ts'
 import type { NodeId } from '../../types.ts'
-import { warnUnknownOptions } from '../../warnings.ts'
+import { emitWarning, warnUnknownOptions } from '../../warnings.ts'
 import { checkStorage, checkWaiting, idFrom, textFrom } from '../arguments.ts'
 import { checkEmpty, type Import, importSnapshot } from '../bootstrap-from-state.ts'
 import type { FirstCommands } from '../first-commands.ts'
@@ -11,7 +11,9 @@ import { counterAt } from '../raise.ts'
 import type { Waiting } from '../requests.ts'
 import { closeIterator, prefetchFirst, watchFailure } from '../snapshots/snapshot-stream.ts'
 import { decodeBackup } from './backup-format.ts'
+import { restoreMember, type RestoreMemberOptions } from './restore-member.ts'
 
+/** The options of a restore onto a single member. */
 export interface RestoreNodeOptions extends Waiting {
   /** The id of the new cluster's first member, which owns the storage. */
   readonly id: NodeId
@@ -23,13 +25,29 @@ export interface RestoreNodeOptions extends Waiting {
   readonly environment?: Environment | undefined
 }
 
-const OPTIONS = ['id', 'address', 'firstCommands', 'environment', 'signal'] as const
+type EitherOptions = Partial<RestoreNodeOptions & RestoreMemberOptions>
+
+const CHUNK_BYTES = 256 << 10
+const OPTIONS = [
+  'id',
+  'address',
+  'membership',
+  'restoredAt',
+  'firstCommands',
+  'environment',
+  'signal',
+] as const
 
 /**
- * Restores the backup of a node or a group as a new single-member cluster, which rejects the old members
- * and has a higher term. Afterwards, reopen the storage, start the node with an empty state machine and
- * without `membership`, and add the other members with `addMember`. For a key-value store, call
- * `restoreKvStore` instead.
+ * Restores the backup of a node or a group as a new cluster, which rejects the old members and has a
+ * higher term. For a key-value store, call `restoreKvStore` instead.
+ *
+ * Make the call on every member, with the same backup, `membership` and `restoredAt`. Then reopen the
+ * storages, and start the nodes as usual, with empty state machines. Members that were restored
+ * differently reject each other, and warn.
+ *
+ * With `address` instead of those two options, each call creates a separate single-member cluster.
+ * Start that node without `membership`, and add the other members with `addMember`.
  *
  * Rejects with `WRONG_STORAGE`, and writes nothing, if the storage is not empty. Rejects with a RangeError
  * if the backup is corrupt, truncated or of another kind. After a failure or a crash, no node starts on
@@ -37,36 +55,57 @@ const OPTIONS = ['id', 'address', 'firstCommands', 'environment', 'signal'] as c
  *
  * @example
  * await using storage = levelStorage({ location: 'data/raft' })
- * await restoreNode(storage, createReadStream('orders.backup'), { id: 'd', address: '10.0.0.4:7000' })
+ * await restoreNode(storage, createReadStream('orders.backup'), { id: 'a', membership, restoredAt })
  */
 export function restoreNode(
   storage: Storage,
-  backup: AsyncIterable<Uint8Array>,
-  options: RestoreNodeOptions,
+  backup: AsyncIterable<Uint8Array> | Uint8Array,
+  options: RestoreNodeOptions | RestoreMemberOptions,
 ): Promise<void> {
   return withBackup(backup, async (chunks) => {
     checkStorage(storage)
     checkWaiting(options)
     checkOptional(options, { firstCommands: 'function' })
-    warnUnknownOptions('restoreNode', options, OPTIONS)
+    warnUnknownOptions<EitherOptions>('restoreNode', options, OPTIONS)
     const { firstCommands, environment = systemEnvironment() } = options
     const signal = options.signal ?? new AbortController().signal
+    if (isForAllMembers(options))
+      return await restoreMember(storage, chunks, { ...options, environment, signal })
     const peer = { id: idFrom('id', options.id), address: textFrom('address', options.address) }
     await checkEmpty(storage)
     await importBackup(storage, chunks, { peer, environment, firstCommands, signal })
   })
 }
 
+function isForAllMembers(options: EitherOptions): options is RestoreMemberOptions {
+  const { address, membership, restoredAt } = options
+  if (membership === undefined) {
+    if (restoredAt === undefined) return false
+    throw new TypeError('restoredAt requires membership; nothing was restored')
+  }
+  if (restoredAt !== undefined || address === undefined) return true
+  // Programs that pass their start options to the single-member form must keep working.
+  emitWarning(
+    'restoreNode ignores membership without restoredAt, and creates a single-member cluster',
+  )
+  return false
+}
+
 /** Lends the caller's stream to `use`, and then closes it. */
 export async function withBackup<Value>(
-  backup: AsyncIterable<Uint8Array>,
+  backup: AsyncIterable<Uint8Array> | Uint8Array,
   use: (chunks: AsyncIterable<Uint8Array>) => Promise<Value>,
 ): Promise<Value> {
-  if (!(Symbol.asyncIterator in Object(backup)))
-    throw wrongType('backup', 'an async iterable', backup)
+  const source = isBytes(backup) ? chunksOf(backup) : backup
+  if (!(Symbol.asyncIterator in Object(source)))
+    throw wrongType('backup', 'an async iterable or a Uint8Array', backup)
   // A stream that fails before it is read, such as that of a missing file, would crash the process.
-  const chunks = prefetchFirst(backup)
+  const chunks = prefetchFirst(source)
   return await use(chunks).finally(() => closeIterator(chunks))
+}
+
+async function* chunksOf(bytes: Uint8Array): AsyncGenerator<Uint8Array> {
+  for (let at = 0; at < bytes.length; at += CHUNK_BYTES) yield bytes.subarray(at, at + CHUNK_BYTES)
 }
 
 /** Writes a backup into a storage that is loaded and empty. */

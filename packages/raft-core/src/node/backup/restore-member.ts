@@ -1,0 +1,108 @@
+/**
+ * Restores one of several members that each restore the same backup, without communicating.
+ *
+ * Raft assumes that logs with the same last position are identical. The cluster id is therefore derived
+ * from everything that is written, so members with any difference reject each other. The term comes from
+ * a time that the operator passes to all members, which also distinguishes two restores of one backup.
+ */
+import { wrongType } from '../../checks.ts'
+import { Writer } from '../../codec/bytes.ts'
+import { writeMembership } from '../../codec/records.ts'
+import type { Storage } from '../../contracts/storage.ts'
+import type { Environment } from '../../environment.ts'
+import type { Membership, NodeId, Peer } from '../../types.ts'
+import { emitWarning } from '../../warnings.ts'
+import { idFrom, membershipFrom } from '../arguments.ts'
+import { checkEmpty, importSnapshot } from '../bootstrap-from-state.ts'
+import type { FirstCommands } from '../first-commands.ts'
+import { counterAt } from '../raise.ts'
+import type { Waiting } from '../requests.ts'
+import { watchFailure } from '../snapshots/snapshot-stream.ts'
+import { decodeBackup } from './backup-format.ts'
+import { Fingerprint } from './fingerprint.ts'
+
+/** The options of a restore onto all members. Only `id` differs between them. */
+export interface RestoreMemberOptions extends Waiting {
+  /** The member that owns the storage. */
+  readonly id: NodeId
+  /** The new cluster's membership, or the list of its voters. The old ids may be reused. */
+  readonly membership: Membership | readonly Peer[]
+  /**
+   * The time at which this restore began. Read the clock once, after the old members have stopped, and
+   * pass the result to every member. Never reuse it for a member that has already started: that member
+   * would forget its votes and entries, and terms could repeat.
+   */
+  readonly restoredAt: Date
+  /** Commands to commit before any other. They must be the same on every member. */
+  readonly firstCommands?: FirstCommands | undefined
+  /** Provides the wall clock, to warn about an unlikely `restoredAt`. Default: the system's. */
+  readonly environment?: Environment | undefined
+}
+
+const MAX_CLOCK_DIFFERENCE_MS = 3_600_000
+
+export async function restoreMember(
+  storage: Storage,
+  backup: AsyncIterable<Uint8Array>,
+  options: RestoreMemberOptions & Required<Waiting> & { readonly environment: Environment },
+): Promise<void> {
+  const { restoredAt, environment, signal } = options
+  const id = idFrom('id', options.id)
+  const membership = membershipFrom(options.membership)
+  const peer = membership.peers.find((member) => member.id === id)
+  if (peer === undefined)
+    throw new RangeError(`membership must contain ${JSON.stringify(id)}; nothing was restored`)
+  const term = termAt(restoredAt)
+  await checkEmpty(storage)
+
+  const fingerprint = new Fingerprint()
+  // The storage is marked as incomplete until these commands are written, so its id can still change.
+  const firstCommands: FirstCommands = async (data) => {
+    const commands = (await options.firstCommands?.({ ...data, restoredAt })) ?? []
+    const writer = new Writer()
+    writer.u64(term)
+    writeMembership(writer, membership)
+    for (const command of commands) writer.bytes(command)
+    fingerprint.add(writer.finish())
+    const owner = { node: id, cluster: fingerprint.clusterId }
+    await storage.append({ reset: null, entries: [], hardState: null, owner })
+    return commands
+  }
+  await decodeBackup(fingerprint.observe(watchFailure(backup, signal).chunks), (last, chunks) => {
+    if (term <= last.term)
+      throw new RangeError(
+        `restoredAt (${restoredAt.toISOString()}) is too early for the backup's term, so terms would repeat; ` +
+          'nothing was restored: pass the current time. If you did, the backup is corrupt, or comes ' +
+          'from a restore with a later time, which restoredAt must exceed',
+      )
+    warnIfUnlikely(restoredAt, environment)
+    const position = { term, index: last.index }
+    return importSnapshot(storage, chunks, {
+      peer,
+      membership,
+      position,
+      environment,
+      firstCommands,
+    })
+  })
+}
+
+function termAt(restoredAt: Date): number {
+  if (typeof restoredAt?.getTime !== 'function')
+    throw wrongType('restoredAt', 'a Date that is the same on every member', restoredAt)
+  const term = counterAt(restoredAt.getTime())
+  if (!Number.isSafeInteger(term))
+    throw new RangeError(`restoredAt must be the current time, not ${String(restoredAt)}`)
+  return term
+}
+
+/** This is not an error, because a member with a wrong clock must still be able to restore. */
+function warnIfUnlikely(restoredAt: Date, environment: Environment): void {
+  const timeMs = restoredAt.getTime()
+  if (Math.abs((environment.timeOfDay?.() ?? timeMs) - timeMs) <= MAX_CLOCK_DIFFERENCE_MS) return
+  emitWarning(
+    `restoredAt (${restoredAt.toISOString()}) differs from this machine's clock by more than an hour. ` +
+      'If it is in the future, or was used for an earlier restore, terms and revisions can repeat: ' +
+      'in that case, restore all members again with the current time before you start them',
+  )
+}

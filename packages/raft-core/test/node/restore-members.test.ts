@@ -1,0 +1,163 @@
+import { expect, onTestFinished, test, vi } from 'vitest'
+import { type RestoreMemberOptions, restoreNode, systemEnvironment } from '../../src/index.ts'
+import { encodeBackup } from '../../src/node/backup/backup-format.ts'
+import { bytesOf, streamOf } from '../support/backups.ts'
+import { Disk } from '../support/disk.ts'
+import { text } from '../support/messages.ts'
+import { TestStorage, watchOutcome, World } from '../support/world.ts'
+
+const peer = (id: string) => ({ id, address: `at-${id}` })
+const membership = ['a', 'b', 'c'].map(peer)
+const restoredAt = new Date('2026-01-01')
+const after = (ms: number) => new Date(restoredAt.getTime() + ms)
+const clock = (ms: number) => ({ ...systemEnvironment(), timeOfDay: () => after(ms).getTime() })
+
+const backupOf = (value: string, position = { term: 2, index: 7 }) =>
+  bytesOf(encodeBackup(position, streamOf(text(JSON.stringify([value])))))
+const BACKUP = await backupOf('kept')
+
+type Changes = Partial<RestoreMemberOptions> & { backup?: Parameters<typeof restoreNode>[1] }
+
+async function restore(
+  id: string,
+  { backup = BACKUP, ...changes }: Changes = {},
+  disk = new Disk(),
+) {
+  const options = { id, membership, restoredAt, environment: clock(0), ...changes }
+  await restoreNode(new TestStorage(disk), backup, options)
+  return disk
+}
+
+function spyOnWarnings() {
+  const { process } = globalThis as unknown as { process: { emitWarning(text: string): void } }
+  const spy = vi.spyOn(process, 'emitWarning').mockImplementation(() => {})
+  onTestFinished(() => spy.mockRestore())
+  return () => spy.mock.calls.map(([message]) => message)
+}
+
+test.each(['abc', 'cab', 'bca'])(
+  'a majority serves with different clocks, in the order %s',
+  async (order) => {
+    await using world = new World()
+    const outcomes = []
+    for (const [at, id] of order.split('').entries()) {
+      const disk = await restore(id, { environment: clock(at * 60_000) })
+      const { node } = await world.start(id, { membership }, disk)
+      const write = watchOutcome(node.propose(text(id)))
+      await world.tick(80)
+      outcomes.push(write.state())
+    }
+    expect(outcomes).toEqual(['failed', 'done', 'done'])
+    for (const { machine, warnings } of world.members.values())
+      expect([machine.state, warnings]).toEqual([['kept', order[1], order[2]], []])
+  },
+)
+
+test.each<[string, Changes]>([
+  ['state', { backup: await backupOf('kepT') }],
+  ['position', { backup: await backupOf('kept', { term: 2, index: 8 }) }],
+  ['time', { restoredAt: after(1) }],
+  ['membership', { membership: membership.slice(1) }],
+  ['first command', { firstCommands: async () => [text('first')] }],
+])('a member that was restored with another %s is rejected with a warning', async (_, changes) => {
+  await using world = new World()
+  for (const id of 'abc') await world.start(id, {}, await restore(id, id === 'c' ? changes : {}))
+  await world.elect('a')
+  watchOutcome(world.at('a').node.propose(text('new')))
+  await world.tick(30)
+  expect(world.at('b').machine.state).toEqual(['kept', 'new'])
+  expect(world.at('c').node.status().leader).toBeNull()
+  for (const id of 'ac') expect(world.at(id).warnings.join()).toContain('another cluster')
+})
+
+test('an old member is rejected with a warning', async () => {
+  await using world = await World.of(['a', 'b', 'c'])
+  for (const id of 'ab') await world.at(id).node.close()
+  for (const id of 'ab') await world.start(id, { membership }, await restore(id))
+  await world.tick(40)
+  expect(world.at('a').node.status().leader).not.toBeNull()
+  expect(world.at('c').node.status().leader).toBeNull()
+  expect(world.at('c').warnings.join()).toContain('another cluster')
+})
+
+test('empty members receive the backup from a restored member', async () => {
+  await using world = new World()
+  await world.start('a', { membership }, await restore('a'))
+  for (const id of 'bc') await world.start(id, { membership })
+  await world.tick(60)
+  for (const id of 'bc') expect(world.at(id).machine.state).toEqual(['kept'])
+})
+
+test('the cluster id depends on neither the release, the chunks nor the order of the members', async () => {
+  async function* byteByByte() {
+    for (const byte of BACKUP) yield Uint8Array.of(byte)
+  }
+  const other = await restore('b', { backup: byteByByte(), membership: membership.toReversed() })
+  const { owner } = (await restore('a')).load()
+  expect(other.load().owner?.cluster).toBe(owner?.cluster)
+  expect(owner?.cluster).toMatchInlineSnapshot(`1339286728539734`)
+})
+
+test('a later restore has a higher term, and the time of an earlier one is rejected', async () => {
+  const { term } = (await restore('a')).hardState
+  expect((await restore('a', { restoredAt: after(1_000) })).hardState.term).toBe(term + 1e6)
+  const backup = await backupOf('kept', { term, index: 9 })
+  await expect(restore('a', { backup })).rejects.toThrow('too early')
+})
+
+test.each([
+  [{ restoredAt: undefined }, 'restoredAt must be a Date'],
+  [{ restoredAt: restoredAt.getTime() }, 'restoredAt must be a Date'],
+  [{ restoredAt: new Date('yesterday') }, 'must be the current time'],
+  [{ restoredAt: new Date(restoredAt.getTime() * 1_000) }, 'must be the current time'],
+  [{ restoredAt: new Date(restoredAt.getTime() / 1_000) }, 'too early'],
+  [{ membership: undefined }, 'requires membership'],
+  [{ id: 'd' }, 'must contain "d"'],
+])('%o is rejected before anything is written', async (changes, message) => {
+  const disk = new Disk()
+  await expect(restore('a', changes as Changes, disk)).rejects.toThrow(message)
+  expect(disk.load()).toEqual(new Disk().load())
+})
+
+test('a time that is hours from the clock causes a warning', async () => {
+  const warnings = spyOnWarnings()
+  for (const hours of [-2, 1, 2]) await restore('a', { environment: clock(hours * 3_600_000) })
+  expect(warnings()).toEqual(Array(2).fill(expect.stringContaining('more than an hour')))
+})
+
+test('the single-member form warns that it ignores membership', async () => {
+  const [warnings, disk] = [spyOnWarnings(), new Disk()]
+  await restoreNode(new TestStorage(disk), BACKUP, { ...peer('a'), membership })
+  expect(disk.snapshot?.meta.membership.voters).toEqual(['a'])
+  expect(warnings()).toEqual([expect.stringContaining('ignores membership')])
+})
+
+test.each(['membership', 'contacts'])(
+  'a member that was restored alone warns if its %s option names others',
+  async (option) => {
+    await using world = new World()
+    const disk = new Disk()
+    await restoreNode(new TestStorage(disk), BACKUP, peer('a'))
+    expect((await world.start('a', { [option]: [peer('a')] }, disk)).warnings).toEqual([])
+    const { warnings } = await world.restart('a', { [option]: membership })
+    expect(warnings).toEqual([expect.stringMatching(/separate cluster.* b, c\. .*addMember/)])
+  },
+)
+
+test('a source may reuse its buffer, even if the storage keeps the chunks', async () => {
+  const backup = await backupOf('abcdefghijklmnopqrstuvwxyz')
+  async function* reusing() {
+    const buffer = new Uint8Array(8)
+    for (let at = 0; at < backup.length; at += buffer.length) {
+      buffer.set(backup.subarray(at, at + buffer.length))
+      yield buffer.subarray(0, backup.length - at)
+    }
+  }
+  const storage = new TestStorage(new Disk())
+  const kept: Uint8Array[] = []
+  storage.writeSnapshot = async (_, chunks) => {
+    for await (const chunk of chunks) kept.push(chunk)
+  }
+  await restoreNode(storage, reusing(), peer('a'))
+  expect(kept.flatMap((chunk) => [...chunk])).toEqual([...text('["abcdefghijklmnopqrstuvwxyz"]')])
+})
