@@ -43,6 +43,7 @@ const INDEPENDENT = {
   'kv-state-machine': ['bits', 'cursor', 'encoded', 'keyBuffers', 'pool', 'reader', 'scratch'],
   'raft-core': ['{ signal }', 'copies', 'listenersBySignal', 'scratch'],
   'storage-file': ['slab', 'slabFree'],
+  'storage-level': ['lastCompaction'],
   // Each copy generates job IDs with its own random prefix.
   tables: ['count', 'origin', 'parsed'],
 }

@@ -4,6 +4,7 @@ import type { FileSystem } from './file-system.ts'
 
 /** A compaction starts by writing the content of the log to a table. */
 const DATA_FILE = /^\d+\.(?:log|ldb|sst|blob)$/
+const LOG_FILE = /^\d+\.log$/
 
 /**
  * The most that a compaction writes before it deletes its input. LevelDB's largest step merges level 0,
@@ -30,10 +31,23 @@ export class CompactionSpace {
   async check(deletedBytes: number): Promise<void> {
     const space = await this.#fileSystem.space()
     if (space === null) return
-    let bytes = -deletedBytes
-    for (const name of await this.#fileSystem.list())
-      if (DATA_FILE.test(name)) bytes += (await this.#fileSystem.size(name)) ?? 0
+    const bytes = (await this.#sizeOf(DATA_FILE)) - deletedBytes
     const outputBytes = Math.min(bytes, MAX_STEP_BYTES[this.#engineName])
     checkSpaceForCompaction(this.#location, space, outputBytes)
+  }
+
+  /** Like `check`, for a compaction that copies `copiedBytes` of the tables. Resolves with the free bytes. */
+  async checkStep(copiedBytes: number): Promise<number> {
+    const space = await this.#fileSystem.space()
+    if (space === null || space.blocks === 0) return Infinity
+    checkSpaceForCompaction(this.#location, space, copiedBytes + (await this.#sizeOf(LOG_FILE)))
+    return space.bavail * space.bsize
+  }
+
+  async #sizeOf(pattern: RegExp): Promise<number> {
+    let bytes = 0
+    for (const name of await this.#fileSystem.list())
+      if (pattern.test(name)) bytes += (await this.#fileSystem.size(name)) ?? 0
+    return bytes
   }
 }

@@ -3,12 +3,13 @@ import { StorageError } from '@coracle/raft-core'
 import { corruptionError } from '@coracle/raft-core/internal'
 import { CodecError, Reader, Writer } from '@coracle/raft-core/codec'
 import type { CompactionSpace } from './compaction-space.ts'
-import type { Engine } from './engine.ts'
+import { type Engine, WRITE_BUFFER_BYTES } from './engine.ts'
 import { ioFailed } from './errors.ts'
 import { fileSystemAt } from './file-system.ts'
 import { keyName, type KeyRange } from './keys.ts'
 import type { DirectoryLock } from './lock.ts'
 import { SnapshotFiles } from './snapshot-files.ts'
+import { SpaceReclaimer } from './space-reclaimer.ts'
 
 /** A larger value gets its own buffer, so that the shared buffer stays small. */
 const MAX_REUSED_BYTES = 1 << 20
@@ -32,6 +33,7 @@ interface DatabaseOptions {
   readonly lock?: DirectoryLock | undefined
   /** By default, every compaction fits. */
   readonly space?: CompactionSpace
+  readonly writeBufferBytes?: number | undefined
 }
 
 /** The records of one storage: an entire database, or one group's part of it. */
@@ -51,7 +53,13 @@ export class Database {
   readonly #space: CompactionSpace | undefined
   /** Shared by all values, because large allocations trigger major garbage collections. */
   readonly #writer = new Writer()
+  readonly #reclaimer: SpaceReclaimer
   #failure: StorageError | null = null
+  /** The operations that are using the engine. */
+  #running = 0
+  /** Never rejects. */
+  #reopening: Promise<void> | null = null
+  #isClosed = false
 
   constructor(location: string, engine: Engine, options: DatabaseOptions) {
     this.location = location
@@ -59,6 +67,19 @@ export class Database {
     this.#sync = options.sync
     this.#lock = options.lock
     this.#space = options.space
+    this.#reclaimer = new SpaceReclaimer(
+      {
+        measure: (range) => this.tableBytes(range),
+        checkSpace: (liveBytes) =>
+          this.#attempt(async () => {
+            const copiedBytes = liveBytes + (engine.unmergedBytes?.() ?? 0)
+            return (await options.space?.checkStep(copiedBytes)) ?? Infinity
+          }),
+        compact: ({ gte, lt }) => this.#attempt(() => engine.compactRange(gte, lt)),
+        fail: (error) => this.fail(error),
+      },
+      options.writeBufferBytes ?? WRITE_BUFFER_BYTES,
+    )
     this.files =
       options.files ??
       SnapshotFiles.of(
@@ -86,32 +107,19 @@ export class Database {
     },
   ): Promise<void> {
     const highWaterMarkBytes = Math.min(Math.max(visitor.maxBytes, 16 << 10), 1 << 20)
-    const iterator = this.#engine.iterator({ ...keys, highWaterMarkBytes })
-    try {
-      for (;;) {
-        const sealed = await this.#attempt(() => iterator.nextv(1_000))
-        if (sealed.length === 0) return
-        for (const [key, value] of sealed)
-          if (!visitor.wantsMore(this.#open(key, value, visitor.decode))) return
-      }
-    } finally {
-      await iterator.close()
-    }
+    await this.#scan({ ...keys, highWaterMarkBytes }, (key, value) =>
+      visitor.wantsMore(this.#open(key, value, visitor.decode)),
+    )
   }
 
   /** Whether the values in a key range have at least this size. They may be corrupt. */
   async hasBytes(keys: KeyRange, minBytes: number): Promise<boolean> {
-    const iterator = this.#engine.iterator({ ...keys, highWaterMarkBytes: 1 << 20 })
-    try {
-      for (let bytes = 0; bytes < minBytes;) {
-        const records = await this.#attempt(() => iterator.nextv(1_000))
-        if (records.length === 0) return false
-        for (const [key, value] of records) bytes += key.length + value.length
-      }
-      return true
-    } finally {
-      await iterator.close()
-    }
+    let bytes = 0
+    await this.#scan({ ...keys, highWaterMarkBytes: 1 << 20 }, (key, value) => {
+      bytes += key.length + value.length
+      return bytes < minBytes
+    })
+    return bytes >= minBytes
   }
 
   /** The bytes that a key range occupies in tables, including deleted values, or 0 if that is unknown. */
@@ -129,6 +137,10 @@ export class Database {
 
   /** Writes the batch atomically, and resolves when it is durable. */
   async write(fill: (batch: Batch) => void): Promise<void> {
+    if (this.#reclaimer.backpressure !== null) await this.#reclaimer.backpressure
+    if (this.#engine.needsReopening && this.#running === 0 && !this.#failure && !this.#isClosed)
+      this.#reopening ??= this.#reopen()
+    if (this.#reopening !== null) await this.#reopening
     if (this.#failure !== null) throw this.#failure
     const batch = this.#engine.batch()
     fill({
@@ -137,7 +149,6 @@ export class Database {
     })
     try {
       await this.#attempt(() => batch.write({ sync: this.#sync }))
-      this.#lock?.check()
     } catch (error) {
       this.fail(error)
       throw error
@@ -164,14 +175,56 @@ export class Database {
     })
   }
 
+  /**
+   * Frees the space of a range whose keys were all deleted, once enough has accumulated. It replaces an earlier
+   * range with the same start. Never rejects: an error fails the next write.
+   */
+  reclaim(deleted: KeyRange): Promise<void> {
+    return this.#reclaimer.add(deleted)
+  }
+
   async close(): Promise<void> {
+    this.#isClosed = true
     this.files.close()
+    this.#reclaimer.stop()
+    if (this.#reopening !== null) await this.#reopening
     await this.#engine.close().finally(() => this.#lock?.release())
   }
 
   /** Creates a corruption error for this directory. */
   corruption(what: string, cause?: unknown): StorageError {
     return corruptionError(this.location, what, cause)
+  }
+
+  /** Passes the records of a range to `wantsMore`, until it returns false. */
+  #scan(
+    range: KeyRange & { readonly highWaterMarkBytes: number },
+    wantsMore: (key: Uint8Array, value: Uint8Array) => boolean,
+  ): Promise<void> {
+    return this.#attempt(async () => {
+      const iterator = this.#engine.iterator(range)
+      try {
+        for (;;) {
+          const records = await iterator.nextv(1_000)
+          if (records.length === 0 || !records.every((record) => wantsMore(...record))) return
+        }
+      } finally {
+        await iterator.close()
+      }
+    })
+  }
+
+  async #reopen(): Promise<void> {
+    try {
+      // An empty range only flushes the memtable, so that there is no log to recover.
+      await this.#engine.compactRange(ALL_KEYS.gte, ALL_KEYS.gte)
+      await this.#engine.close()
+      await this.#engine.open()
+    } catch (error) {
+      this.fail(ioFailed(this.location, (error as Error).cause ?? error))
+    } finally {
+      this.#reopening = null
+    }
   }
 
   /** Encodes a value with its checksum. The result is valid until the next call. */
@@ -181,6 +234,7 @@ export class Database {
     writer.u32(0)
     fill(writer)
     writer.patchU32(0, crc32(writer.since(4), crc32(key)))
+    this.#reclaimer.noteWrite(writer.length)
     return writer.since(0)
   }
 
@@ -199,14 +253,18 @@ export class Database {
     }
   }
 
-  /** Wraps LevelDB errors in a StorageError that includes the directory. */
+  /** Uses the engine, and wraps its errors in a StorageError that includes the directory. */
   async #attempt<T>(work: () => Promise<T>): Promise<T> {
+    this.#running += 1
     try {
+      if (this.#reopening !== null) await this.#reopening
       return await work()
     } catch (cause) {
       if ((cause as { code?: unknown }).code === 'LEVEL_CORRUPTION')
         throw this.corruption('the database engine cannot read it', cause)
       throw ioFailed(this.location, cause)
+    } finally {
+      this.#running -= 1
     }
   }
 }

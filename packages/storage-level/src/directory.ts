@@ -11,9 +11,9 @@ import {
 import { CompactionSpace } from './compaction-space.ts'
 import { Database } from './database.ts'
 import type { Engine, EngineName } from './engine.ts'
-import { closeAfterError, lockedError } from './errors.ts'
+import { closeAfterError, ignoreMissing, lockedError } from './errors.ts'
 import { type FileSystem, fileSystemAt } from './file-system.ts'
-import { findCorruption, ignoreMissing } from './journal.ts'
+import { findCorruption } from './journal.ts'
 import { FORMAT_KEY, FORMAT_VERSION, SHARED_FORMAT_VERSION } from './keys.ts'
 import type { DirectoryLock } from './lock.ts'
 import { removeTemporaryFiles, SNAPSHOT_FILE, SnapshotFiles } from './snapshot-files.ts'
@@ -36,6 +36,8 @@ export interface DirectoryOptions {
   /** The engine that `createEngine` returns. Default LevelDB. */
   readonly engineName?: EngineName
   readonly createEngine: (location: string) => Engine
+  /** The size of that engine's memtable, if it is not the default. */
+  readonly writeBufferBytes?: number
   /** Whether the directory holds many groups. Default false. */
   readonly isShared?: boolean
   /** Default true. */
@@ -74,20 +76,30 @@ async function openLocked(
   fileSystem: FileSystem,
   lock: DirectoryLock | undefined,
 ): Promise<Database> {
-  const { fsync, snapshotFiles: isEnabled = true, engineName = 'LevelDB' } = options
+  const {
+    fsync,
+    snapshotFiles: isEnabled = true,
+    engineName = 'LevelDB',
+    writeBufferBytes,
+  } = options
   const check = (): Promise<Inspection> => inspect(location, engineName)
   // Retry once, because the check can race with a process that only the engine's lock reveals.
   const before = await attempt(location, () => check().catch(check))
   if (!options.createIfMissing && !before.hasEngine) throw lostDataError(location)
   const engine = await openEngine(location, options, fileSystem)
   try {
-    if (lock && engineName === 'LevelDB') await attempt(location, () => lock.watchManifest())
     // The engine may start a compaction, which needs space too.
     await attempt(location, () => removeTemporaryFiles(location, fileSystem))
     const names = await attempt(location, () => fileSystem.list())
     const files = SnapshotFiles.of({ location, fileSystem, fsync, isEnabled }, names)
     const space = new CompactionSpace(location, fileSystem, engineName)
-    const database = new Database(location, engine, { sync: fsync, files, lock, space })
+    const database = new Database(location, engine, {
+      sync: fsync,
+      files,
+      lock,
+      space,
+      writeBufferBytes,
+    })
     // Sync after opening, or a power loss could resurrect log files that LevelDB just deleted.
     if (fsync) await attempt(location, () => syncPath(location))
     await checkFormat(database, before, options)

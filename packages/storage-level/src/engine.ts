@@ -2,6 +2,12 @@ import type { KeyRange } from './keys.ts'
 
 export type EngineName = 'LevelDB' | 'RocksDB'
 
+/**
+ * The memtable size. LevelDB's default of 4 MiB causes frequent compactions that stall appends, while a
+ * much larger value slows down recovery.
+ */
+export const WRITE_BUFFER_BYTES: number = 16 << 20
+
 export type KeyQuery = KeyRange & { readonly limit?: number; readonly reverse?: boolean }
 
 /**
@@ -9,6 +15,8 @@ export type KeyQuery = KeyRange & { readonly limit?: number; readonly reverse?: 
  * `LEVEL_CORRUPTION` where these apply.
  */
 export interface Engine {
+  /** Whether closing and opening the engine would free a significant amount of space. */
+  readonly needsReopening?: boolean
   open(): Promise<void>
   get(key: Uint8Array): Promise<Uint8Array | undefined>
   iterator(range: KeyRange & { readonly highWaterMarkBytes: number }): EngineIterator
@@ -16,6 +24,8 @@ export interface Engine {
   batch(): EngineBatch
   /** The bytes that a range occupies in tables. RocksDB's binding has no equivalent. */
   approximateSize?(start: Uint8Array, end: Uint8Array): Promise<number>
+  /** The recent tables that any manual compaction copies, unless the engine is about to do that anyway. */
+  unmergedBytes?(): number
   compactRange(start: Uint8Array, end: Uint8Array): Promise<void>
   close(): Promise<void>
 }

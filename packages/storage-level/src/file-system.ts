@@ -4,7 +4,7 @@ import { join } from 'node:path'
 import { setTimeout } from 'node:timers/promises'
 import { promisify } from 'node:util'
 import { retryWhileBusy } from '@coracle/raft-core/internal'
-import { ignoreMissing } from './journal.ts'
+import { ignoreMissing } from './errors.ts'
 import { type DirectoryLock, lockDirectory } from './lock.ts'
 import { syncDirectory } from './sync-directory.ts'
 
@@ -47,7 +47,7 @@ export function fileSystemAt(location: string): FileSystem {
   return {
     maxInlineBytes: 256 << 10,
     lock: () => lockDirectory(location),
-    list: () => readdir(location),
+    list: () => withDescriptor(() => readdir(location)),
     async create(name) {
       const file = await withDescriptor(() => open(path(name), 'w', 0o600))
       return {

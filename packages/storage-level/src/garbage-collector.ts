@@ -1,6 +1,6 @@
 import { isDiskFull } from '@coracle/raft-core/internal'
 import type { Keyspace } from './database.ts'
-import type { KeyRange } from './keys.ts'
+import { extendToStart, type KeyRange } from './keys.ts'
 
 /**
  * Keys deleted per batch. Small enough that a batch delays an append by less than one fsync would.
@@ -15,6 +15,7 @@ export class GarbageCollector {
   readonly #database: Keyspace
   readonly #ranges: KeyRange[] = []
   #work: Promise<void> | null = null
+  #resuming: Promise<void> | null = null
   #stopping = false
 
   constructor(database: Keyspace) {
@@ -24,6 +25,14 @@ export class GarbageCollector {
   add(range: KeyRange): void {
     this.#ranges.push(range)
     this.#work ??= this.#collect()
+  }
+
+  /**
+   * Adds a range that an earlier run has mostly deleted. Its space is freed first, because the search for
+   * remaining keys would read all deleted values, and keep their files.
+   */
+  resume(range: KeyRange): void {
+    this.#resuming = this.#database.reclaim(range).then(() => this.add(range))
   }
 
   /**
@@ -43,6 +52,7 @@ export class GarbageCollector {
 
   /** Resolves when all ranges added so far are deleted. */
   async done(): Promise<void> {
+    await this.#resuming
     await this.#work
   }
 
@@ -54,8 +64,10 @@ export class GarbageCollector {
 
   async #collect(): Promise<void> {
     try {
-      for (let range = this.#ranges.shift(); range !== undefined; range = this.#ranges.shift())
+      for (let range = this.#ranges.shift(); range !== undefined; range = this.#ranges.shift()) {
         await this.#remove(range)
+        if (!this.#stopping) void this.#database.reclaim(extendToStart(range))
+      }
     } catch (error) {
       // Surface background errors on the next write.
       this.#database.fail(error)

@@ -1,6 +1,7 @@
 import { readFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import type { EngineName } from './engine.ts'
+import { ignoreMissing } from './errors.ts'
 import { startsWrite, fragmentEnd } from './leveldb-log.ts'
 import { readManifest } from './manifest.ts'
 
@@ -28,22 +29,17 @@ export async function findCorruption(
   // If CURRENT is invalid, check every log file and let LevelDB report that error.
   const { oldest, previous, nextFile } = readManifest(manifest ?? new Uint8Array())
   // The log file referenced by the manifest must always exist.
-  const needed = `${String(oldest).padStart(6, '0')}.log`
+  const needed = logName(oldest)
   if (engine === 'LevelDB' && oldest > 0 && !names.includes(needed))
     return `${join(location, needed)} is missing`
-  const journals = names
-    .filter((name) => JOURNAL.test(name))
-    .map((name) => ({ path: join(location, name), number: Number.parseInt(name, 10) }))
-    // Skip logs already flushed to tables. They can reappear after a power loss.
-    .filter(({ number }) => number >= oldest || number === previous)
-    // Sort numerically, since 1000000.log is newer than 999999.log.
-    .sort((a, b) => a.number - b.number)
+  // Skip logs already flushed to tables. They can reappear after a power loss.
+  const journals = logNumbers(names).filter((number) => number >= oldest || number === previous)
   // RocksDB's manifest gives only a range for the log number, and its first manifest is written
   // before any log exists.
   const needsJournal = engine === 'RocksDB' && manifest !== undefined && current !== FIRST_MANIFEST
-  if (needsJournal && !journals.some(({ number }) => number < nextFile))
+  if (needsJournal && !journals.some((number) => number < nextFile))
     return `the write-ahead log that ${join(location, current)} refers to is missing`
-  return findUnreadable(journals.map(({ path }) => path))
+  return findUnreadable(journals.map((number) => join(location, logName(number))))
 }
 
 async function findUnreadable(paths: readonly string[]): Promise<string | null> {
@@ -73,7 +69,12 @@ async function contentOf(path: string): Promise<Buffer | null> {
   return readFile(path).catch(ignoreMissing)
 }
 
-export function ignoreMissing(error: unknown): null {
-  if ((error as NodeJS.ErrnoException).code === 'ENOENT') return null
-  throw error
+/** Returns the numbers of the write-ahead logs among the file names, from the oldest to the newest. */
+export function logNumbers(names: readonly string[]): number[] {
+  const logs = names.filter((name) => JOURNAL.test(name))
+  return logs.map((name) => Number.parseInt(name, 10)).sort((a, b) => a - b)
+}
+
+export function logName(number: number): string {
+  return `${String(number).padStart(6, '0')}.log`
 }

@@ -48,6 +48,9 @@ export const PROCESS_KEY: Uint8Array = Uint8Array.of(letter('p'))
 export const SNAPSHOT_KEY: Uint8Array = Uint8Array.of(letter('s'))
 export const TERM_RUNS_KEY: Uint8Array = Uint8Array.of(letter('t'))
 
+/** The length of a chunk's key in a shared directory. */
+export const MAX_KEY_BYTES = 26
+
 /** A half-open range of keys. */
 export interface KeyRange {
   readonly gte: Uint8Array
@@ -99,6 +102,12 @@ export function chunkKey(generation: number, chunk: number): Uint8Array {
 /** Returns the key range of all chunks in snapshot generations [from, to). */
 export function chunkKeys(from: number, to: number): KeyRange {
   return { gte: numbered(CHUNK, from), lt: numbered(CHUNK, to) }
+}
+
+/** Extends a range of entries or chunks to all earlier ones, which are normally deleted before it. */
+export function extendToStart(range: KeyRange): KeyRange {
+  const [kind] = range.gte
+  return kind === ENTRY || kind === CHUNK ? { gte: numbered(kind, 0), lt: range.lt } : range
 }
 
 /** Decodes the first integer in a key, such as an entry index. */

@@ -172,7 +172,7 @@ export class LevelStorage implements Storage {
     ])
     const snapshots = await openSnapshots({ database, writes, collector })
     // A scan is costly even if it finds nothing, and a host opens thousands of groups.
-    if (outline.compacted.index > 0) collector.add(entryKeys(0, outline.compacted.index + 1))
+    if (outline.compacted.index > 0) collector.resume(entryKeys(0, outline.compacted.index + 1))
     this.#outline = outline
     const stored = {
       hardState: hardState ?? INITIAL_HARD_STATE,

@@ -46,6 +46,52 @@ export function* writesIn(bytes: Uint8Array): Generator<Uint8Array> {
   }
 }
 
+/** A write starts with the sequence number of its first change, and the number of changes. */
+export function lastSequenceOf(write: Uint8Array): number {
+  const view = new DataView(write.buffer, write.byteOffset, write.byteLength)
+  return Number(view.getBigUint64(0, true)) + view.getUint32(8, true) - 1
+}
+
+/** Yields the changes of a write in the write-ahead log. A deletion has no value. */
+export function* changesIn(
+  write: Uint8Array,
+): Generator<{ readonly key: Uint8Array; readonly value: Uint8Array | undefined }> {
+  const fields = new FieldReader(write.subarray(12))
+  while (fields.hasMore) {
+    const isPut = fields.number() === 1
+    yield { key: fields.bytes(), value: isPut ? fields.bytes() : undefined }
+  }
+}
+
+/** Reads varints and length-prefixed strings. */
+export class FieldReader {
+  readonly #record: Uint8Array
+  #at = 0
+
+  constructor(record: Uint8Array) {
+    this.#record = record
+  }
+
+  get hasMore(): boolean {
+    return this.#at < this.#record.byteLength
+  }
+
+  number(): number {
+    let value = 0
+    for (let unit = 1; this.hasMore; unit *= 128) {
+      const byte = this.#record[this.#at++] ?? 0
+      value += (byte & 127) * unit
+      if (byte < 128) break
+    }
+    return value
+  }
+
+  bytes(): Uint8Array {
+    const length = this.number()
+    return this.#record.subarray(this.#at, (this.#at += length))
+  }
+}
+
 /** Computes LevelDB's masked CRC-32C. Masking protects data that itself contains CRCs. */
 function maskedCrc(bytes: Uint8Array): number {
   let crc = ~0

@@ -6,11 +6,9 @@
  * This additional lock creates no file, because `fs.cp` rejects a directory that contains a socket.
  */
 import { once } from 'node:events'
-import { accessSync, close, constants, fstatSync, open } from 'node:fs'
-import { readFile } from 'node:fs/promises'
+import { close, constants, fstatSync, open } from 'node:fs'
 import { createServer } from 'node:net'
 import { type as systemName } from 'node:os'
-import { join } from 'node:path'
 import { promisify } from 'node:util'
 import { StorageError } from '@coracle/raft-core'
 import { abstractSocketPath } from '@coracle/raft-core/internal'
@@ -22,10 +20,6 @@ const O_EXLOCK = 0x20
 type Release = () => Promise<void>
 
 export interface DirectoryLock {
-  /** Enables `check`. LevelDB, unlike RocksDB, replaces its manifest only when it opens the directory. */
-  watchManifest(): Promise<void>
-  /** Throws if a process that does not see this lock, such as one in another container, has opened LevelDB. */
-  check(): void
   release(): Promise<void>
 }
 
@@ -39,30 +33,8 @@ export async function lockDirectory(location: string): Promise<DirectoryLock> {
     process.emitWarning(new StorageError('IO_FAILED', warning, { location, cause }))
     return releaseNothing
   })
-  let manifest: string | null = null
   let releasing: Promise<void> | null = null
-  return {
-    async watchManifest() {
-      manifest = join(location, (await readFile(join(location, 'CURRENT'), 'utf8')).trim())
-    },
-    check() {
-      if (manifest === null || !isMissing(manifest)) return
-      const message =
-        'was moved, deleted or opened by another process while it was in use, so the latest writes may be lost; unless it was only moved, replace this member'
-      throw new StorageError('IO_FAILED', message, { location })
-    },
-    release: () => (releasing ??= release()),
-  }
-}
-
-/** Another error, such as a denied permission, is no evidence of a lost write. */
-function isMissing(path: string): boolean {
-  try {
-    accessSync(path)
-    return false
-  } catch (error) {
-    return (error as NodeJS.ErrnoException).code === 'ENOENT'
-  }
+  return { release: () => (releasing ??= release()) }
 }
 
 async function acquire(location: string): Promise<Release> {

@@ -1,4 +1,7 @@
-import { writesIn } from './leveldb-log.ts'
+import { readFile } from 'node:fs/promises'
+import { join } from 'node:path'
+import { ignoreMissing } from './errors.ts'
+import { FieldReader, writesIn } from './leveldb-log.ts'
 
 /** The write-ahead log file numbers recorded in a LevelDB or RocksDB manifest. */
 export interface Manifest {
@@ -11,6 +14,10 @@ export interface Manifest {
   readonly previous: number
   /** The next file number to allocate, as of the last manifest record. */
   readonly nextFile: number
+  /** The sequence number of the latest change, as of the last manifest record. */
+  readonly lastSequence: number
+  /** Whether a log was flushed to a table after the open that created the manifest. */
+  readonly hasFlushed: boolean
 }
 
 /** Field layouts by tag: `n` is a varint and `s` is a length-prefixed string. */
@@ -28,6 +35,7 @@ const FIELDS: Readonly<Record<number, string>> = {
 }
 const OLDEST = 2
 const NEXT_FILE = 3
+const LAST_SEQUENCE = 4
 const PREVIOUS = 9
 
 /**
@@ -38,37 +46,39 @@ export function readManifest(bytes: Uint8Array): Manifest {
   let oldest = 0
   let previous = 0
   let nextFile = 0
+  let lastSequence = 0
+  let hasFlushed = false
   for (const record of writesIn(bytes))
     for (const [tag, value] of fieldsOf(record)) {
       if (tag === PREVIOUS) previous = value
+      if (tag === OLDEST && oldest > 0 && value !== oldest) hasFlushed = true
       if (tag === OLDEST) oldest = value
       if (tag === NEXT_FILE) nextFile = value
+      if (tag === LAST_SEQUENCE) lastSequence = value
     }
-  return { oldest, previous, nextFile }
+  return { oldest, previous, nextFile, lastSequence, hasFlushed }
+}
+
+/** Reads the manifest that `CURRENT` names. Resolves with null if that file is missing or invalid. */
+export async function readCurrentManifest(
+  location: string,
+): Promise<(Manifest & { readonly number: number }) | null> {
+  const current = await readFile(join(location, 'CURRENT'), 'utf8').catch(ignoreMissing)
+  const [name, number] = /^MANIFEST-(\d+)$/.exec(current?.trim() ?? '') ?? []
+  if (name === undefined) return null
+  return { ...readManifest(await readFile(join(location, name))), number: Number(number) }
 }
 
 /** Yields each field's tag and first varint. */
 function* fieldsOf(record: Uint8Array): Generator<readonly [number, number]> {
-  let at = 0
-  const number = (): number => {
-    let value = 0
-    for (let unit = 1; at < record.byteLength; unit *= 128) {
-      const byte = record[at++] ?? 0
-      value += (byte & 127) * unit
-      if (byte < 128) break
-    }
-    return value
-  }
-  while (at < record.byteLength) {
-    const tag = number()
+  const fields = new FieldReader(record)
+  while (fields.hasMore) {
+    const tag = fields.number()
     const kinds = FIELDS[tag]
     // Stop at unknown RocksDB fields, which always come after the file numbers.
     if (kinds === undefined) return
     const numbers: number[] = []
-    for (const kind of kinds) {
-      numbers.push(number())
-      if (kind === 's') at += numbers.at(-1) ?? 0
-    }
+    for (const kind of kinds) numbers.push(kind === 's' ? fields.bytes().length : fields.number())
     yield [tag, numbers[0] ?? 0]
   }
 }

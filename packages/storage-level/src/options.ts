@@ -1,17 +1,11 @@
 import { resolve } from 'node:path'
 import { checkObject, checkOptional, warnUnknownOptions } from '@coracle/raft-core/checks'
-import { ClassicLevel } from 'classic-level'
 import type { Keyspace } from './database.ts'
 import { type DirectoryOptions, openDirectory } from './directory.ts'
-import type { Engine } from './engine.ts'
+import { type Engine, WRITE_BUFFER_BYTES } from './engine.ts'
+import { LevelDbEngine } from './leveldb/leveldb-engine.ts'
 import { checkBinding, type RocksDbBinding } from './rocksdb-binding.ts'
 import { RocksDbEngine } from './rocksdb-engine.ts'
-
-/**
- * LevelDB memtable size. The 4 MiB default causes frequent compactions that stall appends, while a
- * much larger value slows down recovery.
- */
-const WRITE_BUFFER_BYTES = 16 << 20
 
 export interface LevelStorageOptions {
   /** Path to the data directory, which is created if missing and locked for exclusive use. */
@@ -65,7 +59,7 @@ export function directoryOpener(
     createIfMissing: options.createIfMissing ?? true,
     snapshotFiles: options.snapshotFiles ?? true,
     engineName: rocksdb ? 'RocksDB' : 'LevelDB',
-    createEngine: (path) => createEngine(path, rocksdb, WRITE_BUFFER_BYTES),
+    createEngine: (path) => createEngine(path, rocksdb, WRITE_BUFFER_BYTES, resolved.fsync),
   }
   return () => openDirectory(location, resolved)
 }
@@ -75,11 +69,8 @@ export function createEngine(
   path: string,
   rocksdb: RocksDbBinding | null | undefined,
   writeBufferBytes: number,
+  fsync = false,
 ): Engine {
   if (rocksdb) return new RocksDbEngine(rocksdb, path, writeBufferBytes)
-  return new ClassicLevel<Uint8Array, Uint8Array>(path, {
-    keyEncoding: 'view',
-    valueEncoding: 'view',
-    writeBufferSize: writeBufferBytes,
-  })
+  return new LevelDbEngine(path, writeBufferBytes, fsync)
 }

@@ -4,6 +4,9 @@ import { type Reader, readPosition, type Writer, writePosition } from '@coracle/
 import type { Batch, Fill, Keyspace } from './database.ts'
 import { BOUNDS_KEYS, boundsKey, numberIn } from './keys.ts'
 
+/** The number of writes after which the space of their headers is reclaimed. */
+const RECLAIM_INTERVAL = 10_000
+
 /** The log's index range. */
 export interface Bounds {
   readonly compacted: Position
@@ -119,6 +122,8 @@ export class WriteSequence {
     this.#number = number
     this.#bounds = header.bounds
     this.#records = records
+    if (number % RECLAIM_INTERVAL === 0)
+      void this.#database.reclaim({ gte: boundsKey(0), lt: boundsKey(number) })
   }
 }
 

@@ -86,7 +86,13 @@ describe('the log format', () => {
 describe('a manifest', () => {
   test('has the latest value of each file number', () => {
     const bytes = Buffer.concat([record(2, 3, 9, 2, 3, 4), record(3, 2 ** 40, 2, 128, 4, 77)])
-    expect(readManifest(bytes)).toEqual({ oldest: 128, previous: 2, nextFile: 2 ** 40 })
+    expect(readManifest(bytes)).toEqual({
+      oldest: 128,
+      previous: 2,
+      nextFile: 2 ** 40,
+      lastSequence: 77,
+      hasFlushed: true,
+    })
   })
 
   test.each([
@@ -97,12 +103,12 @@ describe('a manifest', () => {
     ['database id', [8193, '\x02\x07']],
   ])('is read past a %s', (_, field) => {
     const bytes = record(2, 5, ...field, 3, 6)
-    expect(readManifest(bytes)).toEqual({ oldest: 5, previous: 0, nextFile: 6 })
+    expect(readManifest(bytes)).toMatchObject({ oldest: 5, previous: 0, nextFile: 6 })
   })
 
   test('is read up to an unknown field, and again from the next record', () => {
     const bytes = Buffer.concat([record(2, 5, 100, 2, 7), record(3, 6)])
-    expect(readManifest(bytes)).toEqual({ oldest: 5, previous: 0, nextFile: 6 })
+    expect(readManifest(bytes)).toMatchObject({ oldest: 5, previous: 0, nextFile: 6 })
   })
 })
 

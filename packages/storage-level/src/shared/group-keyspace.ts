@@ -81,6 +81,10 @@ export class GroupKeyspace implements Keyspace {
     return this.#parts.database.rewrite(keys && this.#range(keys))
   }
 
+  reclaim(deleted: KeyRange): Promise<void> {
+    return this.#parts.database.reclaim(this.#range(deleted))
+  }
+
   /** The next run of the group must see every write of this one. */
   async close(): Promise<void> {
     this.#failure = new RaftError('STOPPED', 'the storage was disposed')

@@ -1,0 +1,104 @@
+import { ClassicLevel } from 'classic-level'
+import type { Engine, EngineBatch, EngineIterator, KeyQuery } from '../engine.ts'
+import { closeAfterError } from '../errors.ts'
+import type { KeyRange } from '../keys.ts'
+import { type LevelDb, openSafely } from './open.ts'
+import { WriteGuard } from './write-guard.ts'
+
+/** LevelDB merges level 0 by itself when it has this many tables. */
+const LEVEL_0_TRIGGER = 4
+
+/** classic-level, with the safeguards that it lacks. */
+export class LevelDbEngine implements Engine {
+  readonly #location: string
+  readonly #writeBufferSize: number
+  readonly #fsync: boolean
+  #opened: LevelDb | null = null
+  #guard: WriteGuard
+
+  constructor(location: string, writeBufferBytes: number, fsync: boolean) {
+    this.#location = location
+    this.#writeBufferSize = writeBufferBytes
+    this.#fsync = fsync
+    this.#guard = new WriteGuard(location)
+  }
+
+  get #database(): LevelDb {
+    if (this.#opened === null) throw new Error('the database is not open')
+    return this.#opened
+  }
+
+  /** Each compaction extends the manifest and `LOG`, which LevelDB replaces only when it opens. */
+  get needsReopening(): boolean {
+    return this.#guard.historyBytes > this.#writeBufferSize / 2
+  }
+
+  async open(): Promise<void> {
+    this.#opened = await openSafely(this.#location, this.#fsync, async (options) => {
+      const database: LevelDb = new ClassicLevel(this.#location, {
+        ...options,
+        keyEncoding: 'view',
+        valueEncoding: 'view',
+        writeBufferSize: this.#writeBufferSize,
+      })
+      await database.open()
+      return database
+    })
+    this.#guard = new WriteGuard(this.#location)
+    try {
+      await this.#guard.acquire()
+    } catch (error) {
+      await closeAfterError(this)
+      throw error
+    }
+  }
+
+  get(key: Uint8Array): Promise<Uint8Array | undefined> {
+    return this.#database.get(key)
+  }
+
+  iterator(range: KeyRange & { readonly highWaterMarkBytes: number }): EngineIterator {
+    return this.#database.iterator(range)
+  }
+
+  keys(query: KeyQuery): { all(): Promise<Uint8Array[]> } {
+    return this.#database.keys(query)
+  }
+
+  batch(): EngineBatch {
+    const batch = this.#database.batch()
+    return {
+      put: (key, value) => batch.put(key, value),
+      del: (key) => batch.del(key),
+      write: ({ sync }) => this.#guard.write(batch, sync),
+    }
+  }
+
+  approximateSize(start: Uint8Array, end: Uint8Array): Promise<number> {
+    return this.#database.approximateSize(start, end)
+  }
+
+  unmergedBytes(): number {
+    // Each row starts with a level, its number of tables, and its size in MiB.
+    const rows = this.#database.getProperty('leveldb.stats').matchAll(/^ +([01]) +(\d+) +(\d+)/gm)
+    let mebibytes = 0
+    for (const [, level, tables, size] of rows) {
+      if (level === '0' && Number(tables) >= LEVEL_0_TRIGGER) return 0
+      // LevelDB also moves whatever exceeds 10 MiB out of level 1.
+      mebibytes += level === '0' ? Number(size) : Math.min(Number(size), 10)
+    }
+    return mebibytes * 2 ** 20
+  }
+
+  async compactRange(start: Uint8Array, end: Uint8Array): Promise<void> {
+    // A compaction would delete the files of the directory's new owner.
+    this.#guard.checkOwner()
+    await this.#database.compactRange(start, end)
+  }
+
+  async close(): Promise<void> {
+    await this.#opened?.close()
+    // The next start deletes the file if this fails.
+    await Promise.allSettled([this.#guard.release()])
+  }
+}

@@ -1,0 +1,178 @@
+import { isDiskFull } from '@coracle/raft-core/internal'
+import { type KeyRange, MAX_KEY_BYTES } from './keys.ts'
+
+interface Tables {
+  /** The bytes that a range occupies, including deleted values. */
+  measure(range: KeyRange): Promise<number>
+  /** Resolves with the free bytes, or rejects with the cause `ENOSPC` if copying `liveBytes` might not fit. */
+  checkSpace(liveBytes: number): Promise<number>
+  compact(range: KeyRange): Promise<void>
+  fail(error: unknown): void
+}
+
+interface DeletedRange extends KeyRange {
+  readonly bytes: number
+}
+
+/** Sizes in multiples of the engine's write buffer. */
+const SIZES = {
+  /** The newly deleted data that starts a pass. */
+  pass: 2,
+  /** The most that one compaction covers, because it cannot be interrupted. */
+  step: 8,
+  /** The least deleted data that is worth a compaction. */
+  minimum: 1 / 4,
+  /** The writes that a pass admits before it has freed anything. */
+  allowance: 4,
+}
+/** Tables are rewritten only if this share of them is deleted, which limits the write amplification. */
+const MIN_DELETED_SHARE = 1 / 4
+
+/**
+ * LevelDB has one compaction thread per process, and each caller blocks a thread of the pool that writes
+ * need. All directories therefore share one queue.
+ */
+let lastCompaction: Promise<unknown> = Promise.resolve()
+
+/**
+ * Frees the space of deleted keys. LevelDB moves tables of ascending keys to deep levels, and the small
+ * tombstones never fill a level enough to follow them.
+ */
+export class SpaceReclaimer {
+  readonly #tables: Tables
+  readonly #bufferBytes: number
+  /** By their first key. */
+  readonly #ranges = new Map<string, DeletedRange>()
+  #addedBytes = 0
+  #work: Promise<void> | null = null
+  /** The bytes that may still be written before the running compaction ends. */
+  #allowance = 0
+  #step: Promise<unknown> | null = null
+  #lacksSpace = false
+  #isStopped = false
+
+  constructor(tables: Tables, writeBufferBytes: number) {
+    this.#tables = tables
+    this.#bufferBytes = writeBufferBytes
+  }
+
+  /** If the writes outpace the compactions, the next write must wait for this promise. */
+  get backpressure(): Promise<unknown> | null {
+    return this.#allowance < 0 ? this.#step : null
+  }
+
+  /**
+   * Notes a range whose keys were all deleted, in place of an earlier one with the same start. If that
+   * makes a pass due, resolves after the pass. Never rejects.
+   */
+  async add(range: KeyRange): Promise<void> {
+    const bytes = await this.#tables.measure(range).catch((error: unknown) => this.#fail(error))
+    const before = this.#ranges.get(idOf(range))?.bytes ?? 0
+    this.#ranges.delete(idOf(range))
+    if (!bytes) return
+    this.#ranges.set(idOf(range), { ...range, bytes })
+    // A running pass may have freed the part that was counted before.
+    this.#addedBytes = Math.max(bytes, this.#addedBytes + Math.max(0, bytes - before))
+    if (this.#isDue) await (this.#work ??= this.#run())
+  }
+
+  noteWrite(bytes: number): void {
+    this.#allowance -= bytes
+    if (this.#lacksSpace && this.#allowance < 0) this.#work ??= this.#run()
+  }
+
+  /** Starts no further compaction. The next start finds the remaining ranges again. */
+  stop(): void {
+    this.#isStopped = true
+  }
+
+  get #isDue(): boolean {
+    return this.#addedBytes >= SIZES.pass * this.#bufferBytes
+  }
+
+  async #run(): Promise<void> {
+    try {
+      do {
+        this.#addedBytes = 0
+        this.#allowance = SIZES.allowance * this.#bufferBytes
+        await this.#reclaim([...this.#ranges.values()].sort((a, b) => Buffer.compare(a.gte, b.gte)))
+      } while (this.#isDue)
+      this.#lacksSpace = false
+    } catch (error) {
+      if (isDiskFull(error)) this.#postpone(error as Error)
+      else this.#fail(error)
+    } finally {
+      this.#work = null
+    }
+  }
+
+  /** Compacts neighbouring ranges together, because small groups share their tables. */
+  async #reclaim(ranges: readonly DeletedRange[]): Promise<void> {
+    const [first, last] = [ranges[0], ranges.at(-1)]
+    const deletedBytes = ranges.reduce((sum, { bytes }) => sum + bytes, 0)
+    if (!first || !last || deletedBytes < SIZES.minimum * this.#bufferBytes) return
+    const lt = ranges.reduce(
+      (end, each) => (Buffer.compare(each.lt, end) > 0 ? each.lt : end),
+      last.lt,
+    )
+    const span = { gte: first.gte, lt }
+    const bytes = await this.#tables.measure(span)
+    const isOneStep = bytes <= SIZES.step * this.#bufferBytes
+    if (ranges.length === 1) await this.#compactInSteps(span)
+    else if (isOneStep && deletedBytes >= MIN_DELETED_SHARE * bytes)
+      await this.#compact(span, bytes, Math.min(bytes, deletedBytes))
+    else {
+      await this.#reclaim(ranges.slice(0, ranges.length >> 1))
+      return await this.#reclaim(ranges.slice(ranges.length >> 1))
+    }
+    for (const range of ranges)
+      if (this.#ranges.get(idOf(range)) === range) this.#ranges.delete(idOf(range))
+  }
+
+  async #compactInSteps(range: KeyRange): Promise<void> {
+    const bytes = await this.#tables.measure(range)
+    const middle = bytes > SIZES.step * this.#bufferBytes ? middleOf(range) : null
+    if (middle === null) return await this.#compact(range, bytes, bytes)
+    await this.#compactInSteps({ gte: range.gte, lt: middle })
+    await this.#compactInSteps({ gte: middle, lt: range.lt })
+  }
+
+  async #compact(range: KeyRange, bytes: number, deletedBytes: number): Promise<void> {
+    if (deletedBytes < SIZES.minimum * this.#bufferBytes) return
+    const compaction = lastCompaction.then(async () => {
+      if (this.#isStopped) return
+      const freeBytes = await this.#tables.checkSpace(bytes - deletedBytes)
+      this.#allowance = Math.min(this.#allowance, freeBytes / 8)
+      await this.#tables.compact(range)
+    })
+    this.#step = lastCompaction = compaction.catch(() => {})
+    await compaction.finally(() => (this.#step = null))
+    // Each pass frees more than it admits, so the backlog shrinks.
+    this.#allowance += deletedBytes / 2
+  }
+
+  /** Retries after further writes, because the engine's own compactions reduce the space that is needed. */
+  #postpone(error: Error): void {
+    if (!this.#lacksSpace) process.emitWarning(error)
+    this.#lacksSpace = true
+    this.#allowance = SIZES.minimum * this.#bufferBytes
+  }
+
+  #fail(error: unknown): undefined {
+    if (!this.#isStopped) this.#tables.fail(error)
+  }
+}
+
+function idOf({ gte }: KeyRange): string {
+  return Buffer.from(gte).toString('hex')
+}
+
+/** Returns the key halfway through a range, or null if the range has only one key. */
+function middleOf({ gte, lt }: KeyRange): Uint8Array | null {
+  const digits = 2 * MAX_KEY_BYTES
+  const toNumber = (key: Uint8Array): bigint =>
+    BigInt(`0x${Buffer.from(key).toString('hex').padEnd(digits, '0')}`)
+  const middle = (toNumber(gte) + toNumber(lt)) / 2n
+  if (middle === toNumber(gte)) return null
+  return Buffer.from(middle.toString(16).padStart(digits, '0'), 'hex')
+}
