@@ -1,7 +1,7 @@
 /**
  * Replacing a snapshot needs space for a new manifest. The reserve file holds that space while there is a
- * disposable snapshot, which the node must be able to discard on a full disk. It also identifies that
- * snapshot, because release 0.9 would reject another field in the manifest.
+ * disposable snapshot, which the node must be able to discard on a full disk. It also names that
+ * snapshot, because release 0.10 neither reads nor writes the markers of disposable.ts.
  */
 import { randomBytes } from 'node:crypto'
 import { readFile, writeFile } from 'node:fs/promises'

@@ -13,6 +13,7 @@ import {
   SnapshotManager,
   type SnapshotMedium,
 } from '@coracle/raft-core/internal'
+import { listMarkers, markerName, writeMarker } from './disposable.ts'
 import { attempt, type OnError } from './errors.ts'
 import {
   findFreeNumber,
@@ -44,16 +45,22 @@ export type Snapshots = SnapshotManager<SnapshotInfo>
 
 /** Rejects if the latest snapshot file is missing or has the wrong size, unless it is disposable. */
 export async function openSnapshots(parts: SnapshotParts): Promise<Snapshots> {
-  const { location, manifest } = parts
+  const { location, manifest, onError } = parts
   const { snapshot } = manifest.content
   const files = new SnapshotFiles(parts)
+  const markers = await listMarkers(location)
   const corruption = snapshot && (await findCorruption(location, snapshot))
   if (snapshot !== null && corruption !== null) {
-    if (!(await hasReserve(location, snapshot))) throw corruption
-    await files.remove(snapshot)
+    const isDisposable =
+      markers.includes(markerName(snapshot)) || (await hasReserve(location, snapshot))
+    if (!isDisposable) throw corruption
+    await removeUnused(location, snapshotName(snapshot.file), onError)
     await manifest.update({ snapshot: null })
   }
-  return new SnapshotManager<SnapshotInfo>(files, manifest.content.snapshot)
+  const kept = manifest.content.snapshot
+  for (const name of markers)
+    if (kept === null || name !== markerName(kept)) await removeUnused(location, name, onError)
+  return new SnapshotManager<SnapshotInfo>(files, kept)
 }
 
 async function findCorruption(
@@ -86,7 +93,7 @@ class SnapshotFiles implements SnapshotMedium<SnapshotInfo> {
     const file = findFreeNumber(location, this.#nextFile, snapshotName)
     this.#nextFile = file + 1
     const name = snapshotName(file)
-    await removeUnused(location, RESERVE_FILE, onError)
+    if (!isDisposable) await removeUnused(location, RESERVE_FILE, onError)
     const handle = await this.#open(name, 'w')
     const writer = new SnapshotFileWriter({
       // This does not wait for space, because a partial snapshot would keep the log from getting any.
@@ -101,7 +108,10 @@ class SnapshotFiles implements SnapshotMedium<SnapshotInfo> {
     const finish = async (snapshot: SnapshotInfo): Promise<SnapshotInfo> => {
       await writer.finish()
       await handle.close()
-      if (isDisposable) await writeReserve(location, snapshot)
+      if (isDisposable) {
+        await writeReserve(location, snapshot)
+        await writeMarker(location, snapshot)
+      }
       if (fsync)
         await retryOnExhaustion(waitForSpace, () => syncDirectory(location), lacksDescriptors)
       return snapshot
@@ -112,7 +122,7 @@ class SnapshotFiles implements SnapshotMedium<SnapshotInfo> {
       discard: async () => {
         await writer.settled()
         await handle.close()
-        await this.remove({ file })
+        await removeUnused(location, name, onError)
       },
     }
   }
@@ -146,9 +156,10 @@ class SnapshotFiles implements SnapshotMedium<SnapshotInfo> {
     }
   }
 
-  remove({ file }: Pick<SnapshotInfo, 'file'>): Promise<void> {
+  async remove(snapshot: SnapshotInfo): Promise<void> {
     const { location, onError } = this.#parts
-    return removeUnused(location, snapshotName(file), onError)
+    await removeUnused(location, snapshotName(snapshot.file), onError)
+    await removeUnused(location, markerName(snapshot), onError)
   }
 
   closeIfAbandoned(reader: object, close: () => Promise<void>): void {

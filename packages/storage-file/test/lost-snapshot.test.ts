@@ -8,11 +8,14 @@ import { filesIn, smallStorage, testDirectory } from './support.ts'
 const directory = testDirectory()
 const path = (name: string): string => join(directory.data, name)
 
-async function writeSnapshot(options: { readonly isDisposable: boolean }): Promise<void> {
+async function writeSnapshot(
+  options: { readonly isDisposable: boolean },
+  chunk: unknown = Buffer.alloc(10),
+): Promise<void> {
   await using storage = smallStorage(directory.data)
   await storage.load()
   const meta = { position: ORIGIN, membership: bootstrapMembership([]), membershipIndex: 0 }
-  await storage.writeSnapshot(meta, Readable.from([Buffer.alloc(10)]), options)
+  await storage.writeSnapshot(meta, Readable.from([chunk]), options)
 }
 
 async function restart(): Promise<Stored> {
@@ -39,4 +42,28 @@ test('the reserve of another snapshot does not hide the loss of a required snaps
   await writeFile(path('.reserve'), reserve)
   await rm(path('snapshot-2'))
   await expect(restart()).rejects.toMatchObject({ code: 'CORRUPT' })
+})
+
+test('a restart discards a deleted disposable snapshot of release 0.10, which has no marker', async () => {
+  await writeSnapshot({ isDisposable: true })
+  for (const name of ['.disposable-1-10-0', 'snapshot-1']) await rm(path(name))
+  expect(await restart()).toMatchObject({ snapshot: null })
+})
+
+test.each([true, false])(
+  'a disposable snapshot may be deleted after its replacement has failed (disposable: %s)',
+  async (isDisposable) => {
+    await writeSnapshot({ isDisposable: true })
+    await expect(writeSnapshot({ isDisposable }, 'no bytes')).rejects.toThrow(TypeError)
+    // Only a required snapshot may use the reserve.
+    expect((await filesIn(directory.data)).includes('.reserve')).toBe(isDisposable)
+    await rm(path('snapshot-1'))
+    expect(await restart()).toMatchObject({ snapshot: null })
+  },
+)
+
+test('a replaced disposable snapshot leaves no file', async () => {
+  await writeSnapshot({ isDisposable: true })
+  await writeSnapshot({ isDisposable: false })
+  expect(await filesIn(directory.data)).toEqual(['log-1', 'manifest', 'snapshot-2'])
 })

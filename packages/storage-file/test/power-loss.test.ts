@@ -1,6 +1,8 @@
 /** Simulates a file system on which syncing a file does not persist its directory entry. */
-import { fstatSync, fsync, linkSync, mkdirSync, readdirSync, statSync } from 'node:fs'
+import { fstatSync, fsync, linkSync, mkdtempSync, readdirSync, statSync } from 'node:fs'
 import { dirname, join } from 'node:path'
+import type { Storage, StorageError } from '@coracle/raft-core'
+import { failEachStep, type Steps } from '@coracle/tooling-vitest/fail-each-step'
 import { expect, test, vi } from 'vitest'
 import type { OnError } from '../src/errors.ts'
 import { ALL, batchOf, smallStorage, testDirectory } from './support.ts'
@@ -15,19 +17,16 @@ const ENTRIES = 6
 /** Uses hard links to record the directory's entries as of its last fsync. */
 class StrictDisk {
   readonly location: string
-  /** Returns whether the nth fsync should fail. */
-  fails: (nth: number) => boolean = () => false
-  syncs = 0
   readonly #root: string
   readonly #synced = new Set<bigint>()
   #durable: string
 
-  constructor(name: string) {
-    this.#root = join(directory.root, name)
+  constructor(steps: Steps) {
+    this.#root = mkdtempSync(join(directory.root, 'disk-'))
     this.location = join(this.#root, 'member', 'raft')
     this.#durable = join(this.#root, 'nothing')
     vi.mocked(fsync).mockImplementation((descriptor, done) => {
-      if (this.fails(++this.syncs)) return done(Object.assign(new Error('EIO'), { code: 'EIO' }))
+      steps.before('fsync')
       this.#sync(fstatSync(descriptor, { bigint: true }).ino)
       done(null)
     })
@@ -45,59 +44,52 @@ class StrictDisk {
   #sync(inode: bigint): void {
     this.#synced.add(inode)
     if (inode !== statSync(this.location, { bigint: true }).ino) return
-    this.#durable = join(this.#root, `durable-${this.syncs}`)
-    mkdirSync(this.#durable)
+    this.#durable = mkdtempSync(join(this.#root, 'durable-'))
     for (const name of readdirSync(this.location))
       if (/^(?:manifest|log-\d+)$/.test(name))
         linkSync(join(this.location, name), join(this.#durable, name))
   }
 }
 
-const ignore: OnError = () => {}
+/** The disk models only directory entries, so a real fdatasync would just take time. */
+function open({ location }: StrictDisk, onError: OnError = () => {}): Storage {
+  return smallStorage(location, {
+    fsync: true,
+    onError,
+    calls: { fdatasyncSync() {}, now: () => 0 },
+  })
+}
 
-/** Appends up to `ENTRIES`, and calls `onDurable` for each entry that is acknowledged. */
-async function fill(
-  { location }: StrictDisk,
-  { onDurable = (_index: number): void => {}, onError = ignore } = {},
-): Promise<void> {
-  await using storage = smallStorage(location, { fsync: true, onError })
+/** Loads the storage, and appends up to `ENTRIES`. */
+async function fill(storage: Storage): Promise<void> {
   const { lastIndex } = await storage.load()
-  for (let index = lastIndex + 1; index <= ENTRIES; index++) {
+  for (let index = lastIndex + 1; index <= ENTRIES; index++)
     await storage.append(batchOf(index, index + 1, 1, DATA_BYTES))
-    onDurable(index)
-  }
 }
 
-/** Returns the ordinal of every fsync up to the last acknowledged append. */
-async function everySync(): Promise<readonly number[]> {
-  const disk = new StrictDisk('sound')
-  let length = 0
-  await fill(disk, { onDurable: () => (length = disk.syncs) })
-  return Array.from({ length }, (_, at) => at + 1)
-}
-
-test('acknowledged entries survive a power loss after an earlier crash at any fsync', async () => {
-  for (const killedAt of await everySync()) {
-    const disk = new StrictDisk(`killed-${killedAt}`)
-    disk.fails = (nth) => nth >= killedAt
-    await expect(fill(disk)).rejects.toThrow('EIO')
-    disk.fails = () => false
-    let left = ''
-    await fill(disk, { onDurable: () => (left = disk.afterPowerLoss()) })
-    await using storage = smallStorage(left)
-    expect(await storage.load(), `killed at ${killedAt}`).toMatchObject({ lastIndex: ENTRIES })
+test('acknowledged entries survive a power loss after an earlier crash at any fsync', () =>
+  failEachStep('crash', async (steps) => {
+    const disk = new StrictDisk(steps)
+    await steps.run(async () => {
+      await using crashing = open(disk)
+      await fill(crashing)
+    })
+    await using restarted = open(disk)
+    await fill(restarted)
+    await using storage = smallStorage(disk.afterPowerLoss())
+    expect(await storage.load()).toMatchObject({ lastIndex: ENTRIES })
     expect(await storage.entries(1, ENTRIES + 1, ALL)).toHaveLength(ENTRIES)
-  }
-})
+  }))
 
 test('any fsync failure is fatal, and background failures report the file name', async () => {
   const reported = new Set<string | undefined>()
   const onError: OnError = ({ message }, { isFatal }) =>
     isFatal && reported.add(/\((.*)\)$/.exec(message)?.[1])
-  for (const failing of await everySync()) {
-    const disk = new StrictDisk(`failing-${failing}`)
-    disk.fails = (nth) => nth === failing
-    await expect(fill(disk, { onError })).rejects.toMatchObject({ code: 'IO_FAILED' })
-  }
+  await failEachStep('error', async (steps) => {
+    await using storage = open(new StrictDisk(steps), onError)
+    let code: unknown
+    await steps.run(() => fill(storage).catch((error: StorageError) => (code = error.code)))
+    expect(code).toBe(steps.failure === null ? undefined : 'IO_FAILED')
+  })
   expect(reported).toEqual(new Set(['log-2', 'manifest']))
 })

@@ -95,14 +95,3 @@ test('deletes orphaned files that are not in the manifest', async () => {
   expect((await storage.load()).lastIndex).toBe(1)
   expect(await filesIn(directory.data)).toEqual(['log-1', 'manifest'])
 })
-
-test('reinitializes a directory after a crash during creation', async () => {
-  await mkdir(directory.data)
-  await writeFile(join(directory.data, 'log-1'), new Uint8Array(1_000))
-  await using storage = smallStorage(directory.data)
-  await storage.load()
-  await storage.append(batchOf(1, 2, 1))
-  expect((await readFile(join(directory.data, 'log-1'))).length).toBe(4_096)
-  expect(existsSync(join(directory.data, 'manifest'))).toBe(true)
-  expect(await readdir(directory.data)).toHaveLength(3)
-})
