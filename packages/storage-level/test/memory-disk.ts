@@ -1,6 +1,7 @@
 /** An engine and a file system in memory, whose operations a test can observe, pause and fail. */
 import { setImmediate } from 'node:timers/promises'
 import { type AppendBatch, bootstrapMembership, ORIGIN, type Storage } from '@coracle/raft-core'
+import type { Steps } from '@coracle/tooling-vitest/fail-each-step'
 import { Database } from '../src/database.ts'
 import type { Engine } from '../src/engine.ts'
 import type { FileSystem } from '../src/file-system.ts'
@@ -12,7 +13,7 @@ import { WriteSequence } from '../src/write-sequence.ts'
 
 type Row = [key: Uint8Array, value: Uint8Array]
 
-interface OpenOptions {
+export interface OpenOptions {
   readonly fsync?: boolean
   readonly snapshotFiles?: boolean
 }
@@ -61,6 +62,7 @@ export class MemoryDisk {
   readonly handles: Set<object> = new Set()
   space: Awaited<ReturnType<FileSystem['space']>> = null
   readonly #hooks = new Map<string, () => Promise<void>>()
+  readonly #steps: Steps | undefined
 
   readonly engine: Engine = {
     open: () => this.#start('open'),
@@ -135,6 +137,10 @@ export class MemoryDisk {
     space: () => this.#start('space').then(() => this.space),
   }
 
+  constructor(steps?: Steps) {
+    this.#steps = steps
+  }
+
   get fileNames(): string[] {
     return [...this.files.keys()].sort()
   }
@@ -202,6 +208,7 @@ export class MemoryDisk {
   }
 
   async #runHook(operation: string): Promise<void> {
+    this.#steps?.before(operation)
     const hook = this.#hooks.get(operation)
     this.#hooks.delete(operation)
     await hook?.()

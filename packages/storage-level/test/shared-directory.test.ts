@@ -268,6 +268,13 @@ describe('deletion', () => {
     await expect(load('b')).rejects.toMatchObject(IO_FAILED)
   })
 
+  test('that cannot read the group has no effect', async () => {
+    await create('a')
+    disk.failNext('get')
+    await expect(shared.delete('a')).rejects.toMatchObject(IO_FAILED)
+    expect(await shared.group('a').load()).toMatchObject({ lastIndex: 1 })
+  })
+
   test('that was interrupted keeps the name blocked, and is completed by a retry', async () => {
     await create('a')
     await interruptDeletion('a')

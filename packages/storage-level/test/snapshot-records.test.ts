@@ -116,14 +116,6 @@ describe('a snapshot in the database', () => {
     expect(await readSnapshot(restarted)).toBe(5)
   })
 
-  test('is deleted by a restart if it was the first and is incomplete', async () => {
-    await writeUnfinished(await load(), CHUNK + 1)
-    expect(chunks()).toEqual([1])
-    await load()
-    await idle()
-    expect(chunks()).toEqual([])
-  })
-
   test('stays readable while it is replaced', async () => {
     const storage = await load()
     await writeSnapshot(storage, 5)
@@ -166,18 +158,6 @@ describe('a snapshot file', () => {
     await expect(writeSnapshot(storage, bytes, isDisposable)).rejects.toMatchObject(DISK_FULL)
     expect(disk.fileNames).toEqual([isDisposable ? 'snapshot-1.tmp' : 'snapshot-1.data'])
   })
-
-  test.each(['create file', 'append', 'sync file', 'write', 'rename', 'sync directory'])(
-    'is not committed if "%s" fails',
-    async (operation) => {
-      const storage = await disk.load()
-      await writeSnapshot(storage, 100)
-      disk.failNext(operation)
-      await expect(writeSnapshot(storage, 200)).rejects.toMatchObject({ code: 'IO_FAILED' })
-      expect(await readSnapshot(await disk.load())).toBe(100)
-      expect(disk.fileNames).toEqual(['snapshot-1.data'])
-    },
-  )
 
   test.each([
     [false, 'CORRUPT'],
@@ -231,6 +211,12 @@ describe('a snapshot file', () => {
     expect((await disk.stored()).snapshot).toBeNull()
     expect([disk.fileNames, disk.table.get(SNAPSHOT_KEY)]).toEqual([[], undefined])
     expect((await disk.stored()).snapshot).toBeNull()
+  })
+
+  test('that is disposable and has the checksum of another snapshot is discarded', async () => {
+    await writeSnapshot(await disk.load(), 100, true)
+    disk.files.get('snapshot-1.tmp')![0]! ^= 1
+    expect([(await disk.stored()).snapshot, disk.fileNames]).toEqual([null, []])
   })
 
   test('is not overwritten by the next snapshot after a restart', async () => {

@@ -125,10 +125,18 @@ export class SharedDirectory implements GroupCatalog {
     if (group.state === 'live') {
       // Block the name first, because the following read takes time.
       group.state = 'deleting'
-      group.saved = this.#isIncomplete(group).then((isIncomplete) => {
-        group.state = isIncomplete ? 'discarding' : 'deleting'
-        return this.#commits.write(0, (batch) => putGroup(batch, group))
-      })
+      const { saved } = group
+      group.saved = this.#isIncomplete(group).then(
+        (isIncomplete) => {
+          group.state = isIncomplete ? 'discarding' : 'deleting'
+          return this.#commits.write(0, (batch) => putGroup(batch, group))
+        },
+        (error: unknown) => {
+          group.state = 'live'
+          group.saved = saved
+          throw error
+        },
+      )
     }
     await group.saved
     if (group.state in PURGED) await this.#purge()
@@ -138,7 +146,12 @@ export class SharedDirectory implements GroupCatalog {
   async #isIncomplete({ number }: Group): Promise<boolean> {
     const key = prefixed(dataKeys(number).gte, HARD_STATE_KEY)
     const read = (reader: Reader): number => (reader.u64(), readHardState(reader).commitIndex)
-    return (await this.#database.read(key, read).catch(() => null)) === INCOMPLETE_COPY
+    try {
+      return (await this.#database.read(key, read)) === INCOMPLETE_COPY
+    } catch (error) {
+      if (error instanceof StorageError && error.code === 'CORRUPT') return false
+      throw error
+    }
   }
 
   get writes(): number {
