@@ -1,5 +1,6 @@
 import { virtualWorld } from '@coracle/test-clock'
 import { describe, expect, test } from 'vitest'
+import { encodeRecordCommand } from '../src/cluster/record-codec.ts'
 import {
   type AutoCompaction,
   encodeCommand,
@@ -20,6 +21,7 @@ interface TestMember extends Disposable {
   /** The number of times that a timer has fired. */
   checks: number
   put(): void
+  recordLastWrite(): void
   /** Restarts the member. The wall clock advances by `downMs` during the restart. */
   restart(downMs: number): Promise<void>
   pass(ms: number): Promise<void>
@@ -69,6 +71,14 @@ function startMember(policy: AutoCompaction): TestMember {
     },
     set leader(id) {
       leadership.leader = id
+    },
+    recordLastWrite() {
+      apply(
+        encodeRecordCommand('lastWrite', {
+          revision: stateMachine.revision,
+          at: options.timeOfDay(),
+        }),
+      )
     },
     put() {
       const key = new TextEncoder().encode('k')
@@ -263,3 +273,17 @@ test.each([
     expect(member.stateMachine.compactRevision > 0).toBe(isCompacted)
   },
 )
+
+test('an old time of the last write does not compact the writes that followed its record', async () => {
+  using member = startMember({ mode: 'periodic', retentionMs: HOUR_MS })
+  await member.pass(10)
+  member.put()
+  member.recordLastWrite()
+  const { revision } = member.stateMachine
+  member.leader = 'b'
+  await member.restart(3 * HOUR_MS)
+  member.put()
+  member.leader = 'a'
+  await member.restart(0)
+  expect(member.stateMachine.compactRevision).toBe(revision)
+})
