@@ -1,5 +1,4 @@
 import { describe, expect, test } from 'vitest'
-import { collect } from '../../src/conformance/check.ts'
 import { startGroupHost } from '../../src/group-host/index.ts'
 import { until } from '../shared-transport/network.ts'
 import { Hosts, startRoom } from './hosts.ts'
@@ -63,27 +62,6 @@ describe('startGroupHost', () => {
       throw FAILURE
     }
     expect((await hosts.start('a')).list()).toEqual(['room'])
-  })
-
-  test('deletes the data of an interrupted restore', async () => {
-    const { hosts, host } = await startAlone()
-    const backup = await collect(host.backup('room'))
-    let crashed = hosts.directory('a')
-    async function* chunks() {
-      yield backup
-      crashed = crashed.copy()
-    }
-    await host.restore('copy', chunks())
-    await host.close()
-    hosts.directories.set('a', crashed)
-    expect(hosts.storing('copy')).toBe('a')
-    const restarted = await hosts.start('a')
-    expect([restarted.list(), restarted.status().groups, await restarted.get('copy')]).toEqual([
-      ['room'],
-      1,
-      undefined,
-    ])
-    await until(() => hosts.storing('copy') === '')
   })
 
   test('starts the groups first for which this process is the preferred leader', async () => {

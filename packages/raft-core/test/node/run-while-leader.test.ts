@@ -78,13 +78,25 @@ test('after an abort, the call resolves once the task has finished', async () =>
 
 test('a task starts only after a read has succeeded', async () => {
   await using world = await World.of(ids)
-  vi.spyOn(world.at('a').node, 'read').mockRejectedValueOnce(new RaftError('UNAVAILABLE', 'busy'))
+  const busy = new RaftError('UNAVAILABLE', 'busy')
+  vi.spyOn(world.at('a').node, 'read').mockRejectedValueOnce(busy).mockRejectedValueOnce(busy)
   const after = vi.fn<(ms: number, retry: () => void) => () => void>(() => () => {})
   const { aborted } = await lead(world, () => {}, { environment: { after } })
-  expect(aborted()).toEqual([])
-  after.mock.calls[0]![1]()
-  await world.settle()
+  for (const retry of [0, 1]) {
+    expect(aborted()).toEqual([])
+    after.mock.calls[retry]![1]()
+    await world.settle()
+  }
   expect(aborted()).toEqual([false])
+})
+
+test('a task does not start if the leadership ends during its read', async () => {
+  await using world = await World.of(ids)
+  world.isolate('a')
+  const { aborted } = await lead(world, () => {})
+  world.heal()
+  await world.elect('b')
+  expect(aborted()).toEqual([])
 })
 
 test("a failed task's remaining work is cancelled with STOPPED", async () => {
