@@ -1,5 +1,5 @@
 import type { Steps } from '@coracle/tooling-vitest/fail-each-step'
-import { until } from '../shared-transport/network.ts'
+import { pass, until } from '../shared-transport/network.ts'
 import { withSteps } from '../support/steps.ts'
 import { watchOutcome } from '../support/world.ts'
 import { Hosts } from './hosts.ts'
@@ -28,6 +28,8 @@ export class Trial implements AsyncDisposable {
   /** Only the hosts `optionsFor` get the options. */
   async restart(options: Options = {}, optionsFor: string = this.#ids): Promise<void> {
     await this.hosts.stop(this.#ids)
+    // Unlike a connection, the test network would deliver a message to the next run of its receiver.
+    await pass(1)
     for (const id of this.#ids) {
       const disk = this.#steps.intercept(this.hosts.directory(id).open(), ['delete'])
       this.#steps.intercept(disk.catalog!, ['load', 'saveProcess', 'saveGroup', 'createGroup'])

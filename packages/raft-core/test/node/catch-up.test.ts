@@ -47,6 +47,19 @@ test('a learner is not caught up while it lacks an entry for an election timeout
   expect(isCaughtUp()).toBe(true)
 })
 
+test('progress within a round does not restart its timer', async () => {
+  await using world = await World.of(['a'])
+  const { write, acknowledgeEntry, isCaughtUp } = await startLearner(world)
+  for (let count = 0; count < 4; count++) await write(0)
+  // This starts a round with the other three entries.
+  await acknowledgeEntry()
+  for (const expected of [true, false]) {
+    await world.tick(ELECTION_TICKS / 2)
+    await acknowledgeEntry()
+    expect(isCaughtUp()).toBe(expected)
+  }
+})
+
 test('after ten slow rounds, a learner is caught up only while it keeps its pace', async () => {
   await using world = await World.of(['a'])
   const { write, acknowledgeEntry, isCaughtUp } = await startLearner(world)

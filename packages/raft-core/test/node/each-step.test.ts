@@ -1,8 +1,9 @@
 /** Fails each I/O call of the procedures of a node, and then restarts the node. */
 import { failEachStep, FAULTS, type Steps } from '@coracle/tooling-vitest/fail-each-step'
-import { describe, expect, test } from 'vitest'
+import { beforeAll, describe, expect, test } from 'vitest'
 import { bootstrapFromState, recoverCluster, restoreNode, type Storage } from '../../src/index.ts'
-import { bytesOf, streamOf } from '../support/backups.ts'
+import { INCOMPLETE_COPY } from '../../src/node/owner.ts'
+import { bytesOf } from '../support/backups.ts'
 import { Disk } from '../support/disk.ts'
 import { DurableListMachine } from '../support/durable-machine.ts'
 import { text, voters } from '../support/messages.ts'
@@ -51,12 +52,14 @@ function importState(storage: Storage): Promise<void> {
   return bootstrapFromState(storage, { ...PEER, stateMachine })
 }
 
-async function restore(storage: Storage): Promise<void> {
+let backup: Uint8Array
+beforeAll(async () => {
   await using world = await World.of(['a'])
   await write(world, 'old')
-  const backup = await finish(world, bytesOf(world.at('a').node.backup()))
-  await restoreNode(storage, streamOf(backup), { ...PEER, firstCommands })
-}
+  backup = await finish(world, bytesOf(world.at('a').node.backup()))
+})
+
+const restore = (storage: Storage) => restoreNode(storage, backup, { ...PEER, firstCommands })
 
 describe.each(FAULTS)('after any %s', (fault) => {
   describe.each(Object.entries(MACHINES))('with a state machine %s', (_, createFiles) => {
@@ -138,6 +141,26 @@ describe.each(FAULTS)('after any %s', (fault) => {
       )
     }),
   )
+
+  test('a restored member starts only with the same data and cluster id as the others', () =>
+    failEachStep(fault, async (steps) => {
+      const options = {
+        id: 'a',
+        membership: voters('a', 'b'),
+        restoredAt: new Date(),
+        firstCommands,
+      }
+      const [complete, disk] = [new Disk(), new Disk()]
+      await restoreNode(new TestStorage(complete), backup, options)
+      const isDone = await steps.run(() =>
+        restoreNode(withSteps(steps, new TestStorage(disk)), backup, options),
+      )
+      const isMarked = disk.hardState.commitIndex === INCOMPLETE_COPY
+      const allowed = isDone
+        ? [complete.load()]
+        : [complete.load(), new Disk().load(), 'incomplete']
+      expect(isMarked ? 'incomplete' : disk.load()).toBeOneOf(allowed)
+    }))
 
   test('a recovery has either no effect, or its first commands', () =>
     failEachStep(fault, async (steps) => {
