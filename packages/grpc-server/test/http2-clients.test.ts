@@ -644,6 +644,21 @@ describe('TLS', () => {
     expect(refused).toEqual(['not now'])
   })
 
+  test('checkClient receives the chain that the client sent', async () => {
+    const issuers: unknown[] = []
+    const { server } = await startServer(
+      {},
+      {
+        tls: { ...identity, ca: alice.cert, requestCert: true },
+        checkClient: (socket) =>
+          void issuers.push(socket.getPeerX509Certificate()?.issuerCertificate?.subject),
+      },
+    )
+    const cert = alice.cert + certify('issuer', '127.0.0.1').cert
+    await sendRequest(session(server, { ca: identity.cert, ...alice, cert }), 'Echo', hello)
+    expect(issuers).toEqual(['CN=issuer'])
+  })
+
   test('rejected clients are reported with their address and certificate', async () => {
     const refused: (readonly [string, string | undefined, string | undefined])[] = []
     const { server } = await startServer(
