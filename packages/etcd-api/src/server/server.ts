@@ -12,7 +12,7 @@ import {
   grpcServer,
 } from '@coracle/grpc-server'
 import { type TaskScheduler, taskScheduler } from '@coracle/kv-state-machine'
-import { checkArray, checkOptional } from '@coracle/raft-core/checks'
+import { checkArray, checkOptional, emitWarning } from '@coracle/raft-core/checks'
 import { InFlightCalls } from './in-process/in-flight-calls.ts'
 import { type InProcessClient, inProcessClient } from './in-process/client.ts'
 import { InProcessTransport } from './in-process/in-process-transport.ts'
@@ -167,6 +167,10 @@ export async function serveEtcd(options: EtcdServerOptions): Promise<RunningEtcd
   const services = memberServices(options)
   const { endpoints, metricsPortEndpoints } = services
   const resolved = resolveOptions(options)
+  if (resolved.auth.clientCertificates && options.tls?.requestCert !== true)
+    emitWarning(
+      'auth.clientCertificates has no effect, because this server does not request TLS client certificates: authenticate clients with passwords',
+    )
   const { environment } = resolved
   const scheduler = taskScheduler(environment)
   const gateway = options.jsonGateway === false ? null : createGateway(services, resolved)

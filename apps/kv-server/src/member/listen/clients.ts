@@ -105,7 +105,12 @@ export async function toApiOptions(
     leaderPriority: config.leaderPriority,
     tickMs: config.heartbeatMs,
     limits: { ...api.limits, requestTimeoutMs: requestTimeoutMs(config) },
-    auth: { ...api.auth, tokens: await loadAuthToken(config.authToken) },
+    auth: {
+      ...api.auth,
+      // The member has already logged that the flag is ignored without TLS.
+      ...(config.clientTls === null ? { clientCertificates: false } : {}),
+      tokens: await loadAuthToken(config.authToken),
+    },
     ...(config.autoCompaction === null ? {} : { autoCompaction: config.autoCompaction }),
     listen: config.listenClients.map(formatUrl),
     listenHttp: config.listenHttp.map(formatUrl),

@@ -49,11 +49,12 @@ function visible(text: string): string {
 }
 
 /**
- * Reads gRPC metadata from HTTP headers. All keys except `authorization` use the `grpc-metadata-`
- * prefix.
+ * Reads gRPC metadata from HTTP headers. Keys have the `grpc-metadata-` prefix, which is optional
+ * for `authorization`.
  */
 export function readMetadata({ headers }: HttpRequest, name: string): string | undefined {
-  const value = headers[name === 'authorization' ? name : `grpc-metadata-${name}`]
+  const unprefixed = name === 'authorization' ? headers[name] : undefined
+  const value = unprefixed ?? headers[`grpc-metadata-${name}`]
   return Array.isArray(value) ? value[0] : value
 }
 

@@ -101,7 +101,9 @@ function users(context: ServiceContext, passwordHashes: Passwords): Record<strin
     UserChangePassword: unary(
       change(context, async (request: wire.AuthUserChangePasswordRequest, call) => {
         const current = stateMachine.auth.user(request.name)?.passwordHash ?? null
-        const passwordHash = await hashToStore(request, current, call)
+        // As in etcd, no hash is stored for an empty password, so that nobody can log in.
+        const isCleared = request.password === '' && request.hashedPassword === ''
+        const passwordHash = isCleared ? '' : await hashToStore(request, current, call)
         return { type: 'user-change-password', user: request.name, passwordHash }
       }),
     ),
@@ -222,7 +224,7 @@ function authenticate(context: ServiceContext, passwordHashes: Passwords) {
       if (!enabled) throw errors.authNotEnabled
       const user = stateMachine.auth.user(name)
       if (user?.noPassword === true) throw errors.noPasswordUser
-      const isRight = await passwordHashes.matches(password, user?.passwordHash ?? null, call)
+      const isRight = await passwordHashes.matches(password, user?.passwordHash || null, call)
       if (!isRight) throw errors.authFailed
       const token = await context.tokens.issue(name, revision, call)
       if (token !== null) return { header: context.header(stateMachine.revision), token }

@@ -21,8 +21,8 @@ export interface Passwords extends AsyncDisposable {
   /** Decodes a request's `hashedPassword`. Throws if it is malformed or too costly to verify. */
   decodeHash(base64: string): string
   /**
-   * Verifies a password. Pass a null hash for an unknown user: the result is false, but the check
-   * takes just as long.
+   * Verifies a password. Pass a null hash for an unknown or locked user: the result is false, but
+   * the check takes just as long.
    */
   matches(password: string, hash: string | null, call: Cancellable): Promise<boolean>
 }
@@ -116,10 +116,12 @@ class BcryptThread implements Passwords {
   }
 
   async matches(password: string, hash: string | null, call: Cancellable): Promise<boolean> {
-    if (Buffer.byteLength(password) > MAX_PASSWORD_BYTES) return false
     this.#dummyHash ??= hash === null ? this.#makeDummyHash() : null
     const compared = hash ?? (await this.#dummyHash) ?? ''
-    return (await this.#run(password, compared, call)) === true && hash !== null
+    // Older etcd releases accepted longer passwords, of which bcrypt reads only the beginning. The
+    // extra code unit keeps a surrogate pair at the limit intact.
+    const beginning = password.slice(0, MAX_PASSWORD_BYTES + 1)
+    return (await this.#run(beginning, compared, call)) === true && hash !== null
   }
 
   async [Symbol.asyncDispose](): Promise<void> {

@@ -40,6 +40,10 @@ describe('the gateway requires authentication before decoding a large request', 
       const headers = token === undefined ? {} : { authorization: token }
       return (await post(server.address, '/v3/kv/range', body, headers)).json
     },
+    async 'with Grpc-Metadata-Authorization'(body, token) {
+      const headers = token === undefined ? {} : { 'grpc-metadata-authorization': token }
+      return (await post(server.address, '/v3/kv/range', body, headers)).json
+    },
     async 'in a stream'(body, token) {
       const headers = token === undefined ? {} : { authorization: token }
       using responses = await stream(server.address, '/v3/watch', body, headers)

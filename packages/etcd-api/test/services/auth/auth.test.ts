@@ -79,8 +79,23 @@ describe('Authenticate', () => {
     const { manage } = await start()
     await manage('Auth/UserAdd', { name: 'empty' })
     expect(await tokenOf(server.client, 'empty', '')).toMatch(/^[a-zA-Z]{16}\.\d+$/)
+  })
+
+  test('changing a password to an empty one locks the account until the next change', async () => {
+    const { manage, client } = await start()
     await manage('Auth/UserChangePassword', { name: 'ann' })
-    expect(await tokenOf(server.client, 'ann', '')).toMatch(/^[a-zA-Z]{16}\.\d+$/)
+    for (const password of ['', 'ann'])
+      expect(await outcomeOf(tokenOf(client, 'ann', password))).toEqual(FAILED)
+    await manage('Auth/UserChangePassword', { name: 'ann', password: 'new' })
+    expect(await outcomeOf(tokenOf(client, 'ann', 'new'))).toBe('answered')
+  })
+
+  test('a password above 72 bytes from an older etcd is verified', async () => {
+    const { manage, client } = await start()
+    const password = `${'x'.repeat(71)}🔑 and more`
+    await manage('Auth/UserAdd', { name: 'bob', hashedPassword: btoa(hashSync(password, 4)) })
+    expect(await outcomeOf(tokenOf(client, 'bob', password))).toBe('answered')
+    expect(await outcomeOf(tokenOf(client, 'bob', 'x'.repeat(80)))).toEqual(FAILED)
   })
 
   test('a password can be changed by its hash, which never leaves it empty', async () => {
