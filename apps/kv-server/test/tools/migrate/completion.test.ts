@@ -5,8 +5,8 @@ import { finish } from '../../../src/tools/migrate/live/completion.ts'
 import type { Target } from '../../../src/tools/migrate/live/target.ts'
 
 /** Loopback connections never time out, so the lookup injects the socket's error. */
-function finishAfter(...codes: string[]): Promise<void> {
-  const errors = codes.map((code, at) => new Error(`connect ${code} 127.0.1.${at + 1}:2379`))
+function finishAfter(...reasons: string[]): Promise<void> {
+  const errors = reasons.map((reason) => new Error(`connect ${reason}`))
   const lookup = (_host: string, _options: object, respond: () => void) =>
     process.nextTick(respond, new AggregateError(errors))
   vi.spyOn(dns, 'lookup').mockImplementation(lookup as never)
@@ -17,10 +17,19 @@ function finishAfter(...codes: string[]): Promise<void> {
   return finish(target as unknown as Target, from)
 }
 
-test('a refusal does not hide that the first address timed out', async () => {
-  await expect(finishAfter('ETIMEDOUT', 'ECONNREFUSED')).rejects.toThrow('may still renew leases')
+const REFUSED = 'ECONNREFUSED 127.0.1.1:2379'
+
+test.each([
+  ['ETIMEDOUT 127.0.1.2:2379', REFUSED],
+  [REFUSED, 'ETIMEDOUT 127.0.1.2:2379'],
+  [REFUSED, 'ENETUNREACH 127.0.1.2:2379'],
+])('does not finish if only some addresses refuse the connection: %s, %s', async (...reasons) => {
+  await expect(finishAfter(...reasons)).rejects.toThrow('may still renew leases')
 })
 
-test('finishes if the first address refuses the connection', async () => {
-  await expect(finishAfter('ECONNREFUSED', 'ENETUNREACH')).resolves.toBeUndefined()
-})
+test.each(['ECONNREFUSED 127.0.1.2:2379', 'EADDRNOTAVAIL ::1:2379 - Local (:::0)'])(
+  'finishes if nothing listens at any address: %s',
+  async (reason) => {
+    await expect(finishAfter(REFUSED, reason)).resolves.toBeUndefined()
+  },
+)

@@ -79,8 +79,16 @@ async function checkStopped(from: Access, { source, sourceUrls }: TargetState): 
     )
 }
 
-/** Matches only the first address of a connection attempt, so a later refusal cannot hide its timeout. */
-const REFUSED = /\(connect (?:ECONNREFUSED|ENOENT)/
+/** Precedes each address's reason in a connection error. Node.js may append ` - Local (ADDRESS)`. */
+const REASON_SEPARATOR = /(?<! - Local) \(|; /
+/** `localhost` can resolve to ::1 on a machine without IPv6, where nothing listens either. */
+const NOT_LISTENING = /ECONNREFUSED|ENOENT|(?:EADDRNOTAVAIL|EAFNOSUPPORT|ENETUNREACH) ::1:/
+
+/** One name can stand for several members, so one refusal does not prove that all are stopped. */
+function isRefusedEverywhere({ message }: ClientError): boolean {
+  const [, ...reasons] = message.split(REASON_SEPARATOR)
+  return reasons.length > 0 && reasons.every((reason) => NOT_LISTENING.test(reason))
+}
 
 /**
  * Checks that no member of the source cluster is running at `url`. Returns null if the connection
@@ -94,7 +102,7 @@ async function checkEndpointStopped(
 ): Promise<string | null> {
   const answer = await fetchStatus(url, from)
   if (answer instanceof ClientError)
-    return REFUSED.test(answer.message) ? null : `${url}: ${answer.message}`
+    return isRefusedEverywhere(answer) ? null : `${url}: ${answer.message}`
   return answer.clusterId.toString(16) === source ? `${url} answers` : null
 }
 
