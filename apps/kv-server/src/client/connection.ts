@@ -7,14 +7,16 @@ import {
   type EtcdClientOptions,
   type User,
 } from '@coracle/etcd-client'
-import { type Command, InvalidArgumentError, Option } from 'commander'
-import { promptLogin } from '../base/terminal/login.ts'
+import { Command, InvalidArgumentError, Option } from 'commander'
+import { promptLogin, selectLogin } from '../base/terminal/login.ts'
+import { didYouMean } from '../base/arguments/suggestions.ts'
 import { UsageError } from '../base/arguments/usage.ts'
 import { blameFlags, readAuthorities, readPair } from '../base/certificates/files.ts'
 import { reloadingTls, type ReloadLog } from '../base/certificates/reloading.ts'
 import { explain } from '../base/log/explain.ts'
 import { readPasswordFile } from '../base/text/text-file.ts'
-import { duration, toggle, withVariable } from './flags.ts'
+import { duration, toggle, toVariableName, withVariable } from './flags.ts'
+import { warn } from './output.ts'
 
 /** The parsed connection flags. Durations are in milliseconds. */
 export interface ConnectionFlags {
@@ -81,6 +83,7 @@ export async function readClientOptions(
   flags: ConnectionFlags,
   log?: ReloadLog,
 ): Promise<EtcdClientOptions> {
+  warnOfUnknownVariables()
   const options = {
     endpoints: flags.endpoints,
     tls: await reloadingTls([flags.cacert, flags.cert, flags.key], () => readTls(flags), log),
@@ -91,7 +94,21 @@ export async function readClientOptions(
     keepaliveTimeoutMs: flags.keepaliveTimeout,
     trace: flags.debug ? printAttempt : undefined,
   }
-  return { ...options, user: await readUser(flags, options) }
+  return { ...options, user: selectLogin(await readUser(flags, options), flags.cert) }
+}
+
+/** Other variables that commands read, and `ETCDCTL_API`, which scripts set for older etcdctl. */
+const OTHER_VARIABLES = ['write-out', 'hex', 'watch-key', 'watch-range-end', 'api']
+
+/** A misspelled variable can send a command to the wrong cluster. Its value may be a password. */
+function warnOfUnknownVariables(): void {
+  const flags = addConnectionFlags(new Command()).options.map((option) => option.name())
+  const known = new Set([...flags, ...OTHER_VARIABLES].map(toVariableName))
+  for (const [variable, value] of Object.entries(process.env)) {
+    if (!value || !variable.startsWith('ETCDCTL_') || known.has(variable)) continue
+    const meant = didYouMean(variable.slice('ETCDCTL_'.length), flags, toVariableName)
+    warn(`unrecognized environment variable ${variable}${meant}`)
+  }
 }
 
 /** Creates an etcd client. Throws a UsageError if an endpoint is invalid. */

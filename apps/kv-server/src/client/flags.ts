@@ -1,6 +1,6 @@
 /** etcdctl-style flag parsing, built on commander. */
 import { type Command, CommanderError, InvalidArgumentError, Option } from 'commander'
-import { toUsageError } from '../base/arguments/usage.ts'
+import { toUsageError, UsageError } from '../base/arguments/usage.ts'
 import { parseDuration } from '../base/text/duration.ts'
 
 const BOOLEAN = ' [boolean]'
@@ -65,16 +65,26 @@ export function consistency(): Option {
  * ignored.
  */
 export function withVariable(option: Option): Option {
-  const name = `ETCDCTL_${option.name().toUpperCase().replaceAll('-', '_')}`
+  const name = toVariableName(option.name())
   return process.env[name] ? option.env(name) : option
 }
 
+export function toVariableName(flag: string): string {
+  return `ETCDCTL_${flag.toUpperCase().replaceAll('-', '_')}`
+}
+
 /**
- * Parses a command's flags. Returns false if help was printed. Throws a UsageError for invalid
- * arguments.
+ * Parses the flags of a command and its subcommands. Returns false if help was printed. Throws a
+ * UsageError for invalid arguments, which suggests one of `commands` for a wrong subcommand.
  */
-export function parseFlags(command: Command, args: readonly string[]): boolean {
-  const toggles = command.options.filter(({ flags }) => flags.endsWith(BOOLEAN))
+export function parseFlags(
+  command: Command,
+  args: readonly string[],
+  commands: readonly string[] = [],
+): boolean {
+  const parsers = [command, ...command.commands]
+  const options = parsers.flatMap((parser) => parser.options)
+  const toggles = options.filter(({ flags }) => flags.endsWith(BOOLEAN))
   const end = args.includes('--') ? args.indexOf('--') : args.length
   // Normalise the arguments. Otherwise commander consumes the argument after a boolean flag, and
   // parses `-w=json` as the value `=json`.
@@ -82,17 +92,20 @@ export function parseFlags(command: Command, args: readonly string[]): boolean {
     const given = toggles.find(({ long, short }) => arg === long || arg === short)
     return given ? `${given.long}=true` : arg.replace(/^(-\w)=(?=.)/, '$1')
   }
-  try {
-    command
+  for (const parser of parsers)
+    parser
       .configureHelp({ helpWidth: 120, optionTerm: ({ flags }) => flags.replace(BOOLEAN, '') })
       .configureOutput({ writeErr: () => {} })
       .exitOverride()
-      .parse([...args.slice(0, end).map(explicit), ...args.slice(end)], { from: 'user' })
+  try {
+    command.parse([...args.slice(0, end).map(explicit), ...args.slice(end)], { from: 'user' })
     return true
   } catch (error) {
     if (!(error instanceof CommanderError)) throw error
     if (error.exitCode === 0) return false
-    const flags = command.options.map((option) => option.name())
-    throw toUsageError(error.message.replaceAll(BOOLEAN, ''), { flags })
+    if (error.code === 'commander.help')
+      throw new UsageError(`${command.name()} needs a command: ${commands.join(', ')}; see --help`)
+    const flags = options.map((option) => option.name())
+    throw toUsageError(error.message.replaceAll(BOOLEAN, ''), { flags, commands })
   }
 }

@@ -2,6 +2,14 @@ import { ClientError, type EtcdClient, type User } from '@coracle/etcd-client'
 import { authFailed } from '@coracle/etcd-protocol/errors'
 import { promptPassword } from './password.ts'
 
+/** As in etcdctl, `--user=NAME:` does not log in, so that the certificate identifies the user. */
+export function selectLogin(
+  user: User | undefined,
+  certFile: string | undefined,
+): User | undefined {
+  return certFile && user?.password === '' ? undefined : user
+}
+
 /**
  * Prompts for a user's password. If authentication fails, falls back to the password without
  * surrounding whitespace. The fallback is needed because `user add --interactive=false` trims

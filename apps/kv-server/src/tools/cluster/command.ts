@@ -3,11 +3,12 @@ import { accessSync, constants, mkdirSync } from 'node:fs'
 import { relative, resolve } from 'node:path'
 import { setTimeout } from 'node:timers/promises'
 import { Command, InvalidArgumentError, Option } from 'commander'
-import { toUsageError, UsageError } from '../../base/arguments/usage.ts'
+import { UsageError } from '../../base/arguments/usage.ts'
 import { describeSystemError } from '../../base/log/explain.ts'
 import { colors } from '../../base/terminal/colors.ts'
 import { assignment, invocation } from '../../base/terminal/invocation.ts'
 import { stopSignal } from '../../base/terminal/stop-signal.ts'
+import { parseFlags } from '../../client/flags.ts'
 import { addressOf, type ClusterPlan, planCluster, takenPort } from '../processes/index.ts'
 import { startLocalCluster } from './cluster.ts'
 import { observeMembers } from './observer.ts'
@@ -38,12 +39,7 @@ export async function runLocalCluster(
   { program }: { readonly program: string },
 ): Promise<number> {
   const command = commandLine()
-  try {
-    command.parse(args, { from: 'user' })
-  } catch (error) {
-    if ((error as { exitCode?: number }).exitCode === OK) return OK
-    throw toUsageError(error, { flags: command.options.map((option) => option.name()) })
-  }
+  if (!parseFlags(command, args)) return OK
   const [word] = command.args
   if (word !== undefined)
     throw new UsageError(`coracle cluster: unexpected argument ${word}, see --help`)
@@ -78,9 +74,6 @@ function commandLine(): Command {
       ).env('ETCD_BROWSER_HOSTS'),
     )
     .allowExcessArguments()
-    .showSuggestionAfterError(false)
-    .configureOutput({ writeErr: () => {} })
-    .exitOverride()
 }
 
 function ports(text: string): readonly number[] {

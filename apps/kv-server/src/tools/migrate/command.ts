@@ -2,10 +2,11 @@
  * The `coracle migrate` command. It has three modes: converting an etcd data directory, copying a
  * snapshot of a running cluster, and live replication followed by a cutover.
  */
-import { Command, type CommanderError } from 'commander'
-import { toUsageError, UsageError } from '../../base/arguments/usage.ts'
+import { Command } from 'commander'
+import { UsageError } from '../../base/arguments/usage.ts'
 import { explain } from '../../base/log/explain.ts'
 import { TERMINATION_SIGNALS } from '../../base/terminal/hang-up.ts'
+import { parseFlags, toggle } from '../../client/flags.ts'
 import { addMemberFlags } from '../snapshot/member-flags.ts'
 import { copyCluster } from './directory/copy.ts'
 import { convertDirectory, type ConvertFlags } from './directory/convert.ts'
@@ -30,12 +31,7 @@ type Flags = ConvertFlags & AccessFlags & { readonly [Name in (typeof STEPS)[num
  */
 export async function runMigrateCommand(args: readonly string[]): Promise<number> {
   const command = commandLine()
-  try {
-    command.parse(args, { from: 'user' })
-  } catch (error) {
-    if ((error as Partial<CommanderError>).exitCode === OK) return OK
-    throw toUsageError(error, { flags: command.options.map((option) => option.name()) })
-  }
+  if (!parseFlags(command, args)) return OK
   const interruption = new AbortController()
   // Installs signal handlers for a graceful exit, so that an interrupt does not leave a cluster
   // read-only.
@@ -111,18 +107,22 @@ The last form prompts before switching over; with --follow it only replicates. I
     .option('--dest-cacert <file>', 'CA bundle for the target cluster')
     .option('--dest-cert <file>', 'client certificate for the target cluster')
     .option('--dest-key <file>', 'client private key for the target cluster')
-    .option('--switch', 'switch over as soon as the target has caught up', false)
-    .option('--compare', 'compare keys, users and roles without making changes')
-    .option('--abort', 'roll back a cutover, unless clients have written to the target')
-    .option('--finish', 'confirm that the source is stopped, and resume expiry of copied leases')
-    .option('--wal-dir <path>', 'WAL directory of the stopped etcd, if it ran with --wal-dir')
-    .option(
-      '--force-new-cluster',
-      'create a new cluster from one member of a multi-member cluster',
-      false,
+    .addOption(toggle('switch', 'switch over as soon as the target has caught up').default(false))
+    .addOption(toggle('compare', 'compare keys, users and roles without making changes'))
+    .addOption(toggle('abort', 'roll back a cutover, unless clients have written to the target'))
+    .addOption(
+      toggle('finish', 'confirm that the source is stopped, and resume expiry of copied leases'),
     )
-    .option('--skip-log-check', 'accept a database that may be missing recent writes', false)
-    .showSuggestionAfterError(false)
-    .configureOutput({ writeErr: () => {} })
-    .exitOverride()
+    .option('--wal-dir <path>', 'WAL directory of the stopped etcd, if it ran with --wal-dir')
+    .addOption(
+      toggle(
+        'force-new-cluster',
+        'create a new cluster from one member of a multi-member cluster',
+      ).default(false),
+    )
+    .addOption(
+      toggle('skip-log-check', 'accept a database that may be missing recent writes').default(
+        false,
+      ),
+    )
 }

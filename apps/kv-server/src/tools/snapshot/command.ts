@@ -1,10 +1,12 @@
 /** `snapshot status` and `snapshot restore`, with etcdutl-compatible flags and output. */
-import { Command, type CommanderError, InvalidArgumentError, Option } from 'commander'
-import { toUsageError, UsageError } from '../../base/arguments/usage.ts'
+import { Command, InvalidArgumentError, Option } from 'commander'
+import { splitCommand } from '../../base/arguments/split-command.ts'
+import { UsageError } from '../../base/arguments/usage.ts'
 import { explain } from '../../base/log/explain.ts'
 import { OperatorError } from '../../base/operator-error.ts'
 import { formatTable } from '../../base/text/table.ts'
 import { formatDecimalBytes } from '../../base/text/units.ts'
+import { parseFlags, toggle } from '../../client/flags.ts'
 import {
   addMemberFlags,
   addRootPasswordFlag,
@@ -36,7 +38,7 @@ const UNUSED = [
 ]
 
 interface StatusFlags {
-  readonly writeOut: 'simple' | 'table' | 'json'
+  readonly writeOut: 'simple' | 'table' | 'json' | 'fields'
   readonly skipHashCheck: boolean
 }
 
@@ -70,16 +72,8 @@ export async function runSnapshotCommand(args: readonly string[]): Promise<numbe
   const command = commandLine((chosen) => {
     work = chosen
   })
-  try {
-    command.parse(args, { from: 'user' })
-  } catch (error) {
-    const { exitCode, code } = error as Partial<CommanderError>
-    if (exitCode === OK) return OK
-    if (code === 'commander.help')
-      throw new UsageError('snapshot needs a command: status FILE or restore FILE; see --help')
-    const flags = command.commands.flatMap(({ options }) => options.map((option) => option.name()))
-    throw toUsageError(error, { flags, commands: [...COMMANDS, 'save'] })
-  }
+  const { word, rest } = splitCommand(args)
+  if (!parseFlags(command, word === '' ? args : [word, ...rest], [...COMMANDS, 'save'])) return OK
   try {
     await (work as (() => Promise<void>) | null)?.()
     return OK
@@ -94,8 +88,7 @@ export async function runSnapshotCommand(args: readonly string[]): Promise<numbe
 }
 
 function commandLine(choose: (work: () => Promise<void>) => void): Command {
-  const quiet = { writeErr: (): void => {} }
-  const snapshot = new Command('coracle snapshot').exitOverride().configureOutput(quiet)
+  const snapshot = new Command('coracle snapshot')
   snapshot.addHelpText(
     'after',
     '\n`coracle snapshot save <file>` saves a backup of a running cluster.',
@@ -103,27 +96,29 @@ function commandLine(choose: (work: () => Promise<void>) => void): Command {
   snapshot
     .command('status <file>')
     .description('verify a snapshot, and print its hash, revision, number of keys and size')
-    .option('--skip-hash-check', 'accept a file without a valid hash', false)
+    .addOption(toggle('skip-hash-check', 'accept a file without a valid hash').default(false))
     .addOption(
       new Option('-w, --write-out <format>', 'output format')
-        .choices(['simple', 'table', 'json'])
+        .choices(['simple', 'table', 'json', 'fields'])
         .default('simple'),
     )
-    .exitOverride()
-    .configureOutput(quiet)
     .action((file: string, flags: StatusFlags) => choose(() => printStatus(file, flags)))
   addRootPasswordFlag(addMemberFlags(snapshot.command('restore <file>')))
     .description('restore a snapshot to a data directory for a new cluster')
     .option('--bump-revision <number>', 'increase the revision by this number', parseInteger, 0)
-    .option('--mark-compacted', 'mark all revisions before the bumped revision as compacted', false)
-    .option(
-      '--skip-hash-check',
-      'accept a file without a valid hash, such as the database of a stopped etcd',
-      false,
+    .addOption(
+      toggle(
+        'mark-compacted',
+        'mark all revisions before the bumped revision as compacted',
+      ).default(false),
+    )
+    .addOption(
+      toggle(
+        'skip-hash-check',
+        'accept a file without a valid hash, such as the database of a stopped etcd',
+      ).default(false),
     )
     .addOption(new Option('-w, --write-out <format>').hideHelp())
-    .exitOverride()
-    .configureOutput(quiet)
     .action((file: string, flags: RestoreFlags) => {
       if (flags.bumpRevision > 0 !== flags.markCompacted)
         throw new UsageError(
@@ -170,6 +165,16 @@ async function printStatus(path: string, { writeOut, skipHashCheck }: StatusFlag
   const text = {
     json: () => JSON.stringify({ hash, revision, totalKey, totalSize, version }),
     table: () => formatTable(['HASH', 'REVISION', 'TOTAL KEYS', 'TOTAL SIZE'], [cells]).join('\n'),
+    fields: () =>
+      Object.entries({
+        Hash: hash,
+        Revision: revision,
+        Keys: totalKey,
+        Size: totalSize,
+        Version: version,
+      })
+        .map(([name, value]) => `"${name}" : ${value}`)
+        .join('\n'),
     simple: () => cells.join(', '),
   }[writeOut]()
   process.stdout.write(`${text}\n`)

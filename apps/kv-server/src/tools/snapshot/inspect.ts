@@ -1,9 +1,9 @@
 /** `coracle inspect`: compares stopped members, without a quorum or credentials. */
 import { tmpdir } from 'node:os'
-import { Command, CommanderError } from 'commander'
-import { toUsageError } from '../../base/arguments/usage.ts'
+import { Command } from 'commander'
 import { explain } from '../../base/log/explain.ts'
 import { formatTable } from '../../base/text/table.ts'
+import { parseFlags } from '../../client/flags.ts'
 import { readFileNames } from '../../member/data-dir/files.ts'
 import { openDirectory } from './directory.ts'
 import { scratchIn } from './scratch.ts'
@@ -20,14 +20,7 @@ export async function runInspectCommand(args: readonly string[]): Promise<number
         'The most up-to-date member has the highest last term and, within that term, the highest last index.',
     )
     .argument('<data-dir>')
-    .configureOutput({ writeErr: () => {} })
-    .exitOverride()
-  try {
-    command.parse(args, { from: 'user' })
-  } catch (error) {
-    if (error instanceof CommanderError && error.exitCode === OK) return OK
-    throw toUsageError(error, { flags: [] })
-  }
+  if (!parseFlags(command, args)) return OK
   const [dataDir = ''] = command.args
   try {
     await printSummary(dataDir)

@@ -1,5 +1,6 @@
 /** Flags that configure the new member created by a restore or migration. */
 import { type Command, Option } from 'commander'
+import { toggle } from '../../client/flags.ts'
 import { resolveDataDir } from '../../member/config/config.ts'
 import { resolveInitialCluster } from '../../member/config/initial-cluster.ts'
 import { CLUSTER_FLAGS } from '../../member/flags/clustering.ts'
@@ -43,9 +44,11 @@ export function addMemberFlags(
     )
     .option('--initial-advertise-peer-urls <urls>', 'peer URLs of the member')
   if (canFollow)
-    command.option(
-      '--follow',
-      'for live migration: reject writes and suspend lease expiry until `coracle migrate` switches over',
+    command.addOption(
+      toggle(
+        'follow',
+        'for live migration: reject writes and suspend lease expiry until `coracle migrate` switches over',
+      ),
     )
   return command.addOption(
     new Option('--storage <kind>', 'storage backend: log files or LevelDB')

@@ -13,6 +13,7 @@ import { memoryStorage } from '@coracle/storage-memory'
 import { afterEach, beforeEach, expect, test } from 'vitest'
 import { withSnapshot } from '../../../src/tools/snapshot/open.ts'
 import { restoreSnapshot } from '../../../src/tools/snapshot/restore.ts'
+import { runInProcess } from '../../client/in-process.ts'
 
 const HASH_OF_KEYS = 329_032_884
 const COMPACTED = 10
@@ -123,4 +124,15 @@ test('rejects a backup created by @coracle/replica', async () => {
   await writeFile(path, member.backup())
   await expect(restore(join(directory, 'target'), true)).rejects.toThrow('backup of a replica')
   expect(await readdir(directory)).toEqual(['snapshot.db'])
+})
+
+test("the snapshot commands accept Go's flag spellings", async () => {
+  const run = (...args: string[]) => runInProcess(['snapshot', ...args, path])
+  await writeFile(path, bytes.subarray(0, -32))
+  expect((await run('-w=fields', 'status', '--skip-hash-check')).stdout).toBe(
+    '"Hash" : 2046886362\n"Revision" : 17\n"Keys" : 9\n"Size" : 118784\n"Version" : \n',
+  )
+  const flags = [`--data-dir=${join(directory, 'data')}`, '--bump-revision=9', '--mark-compacted=1']
+  expect(await run('restore', ...flags, '--skip-hash-check=false')).toMatchObject({ code: 1 })
+  expect(await run('restore', ...flags, '--skip-hash-check=true')).toMatchObject({ code: 0 })
 })

@@ -3,7 +3,7 @@ import { etcdClient, type NetworkOptions, type User } from '@coracle/etcd-client
 import { UsageError } from '../../../base/arguments/usage.ts'
 import { blameFlags, readAuthorities, readPair } from '../../../base/certificates/files.ts'
 import { reloadingTls } from '../../../base/certificates/reloading.ts'
-import { promptLogin } from '../../../base/terminal/login.ts'
+import { promptLogin, selectLogin } from '../../../base/terminal/login.ts'
 import { parseEndpoint } from '../../../member/config/discovery.ts'
 
 export interface AccessFlags {
@@ -42,7 +42,10 @@ export async function loadAccess(flags: AccessFlags): Promise<Record<Side, Acces
   const cluster = from ?? to
   if (cluster === null) return { from, to }
   const user = await resolveUser(flags.user ?? process.env['ETCDCTL_USER'] ?? '', cluster)
-  return { from: from && { ...from, user }, to: to && { ...to, user } }
+  return {
+    from: from && { ...from, user: selectLogin(user, flags.cert) },
+    to: to && { ...to, user: selectLogin(user, flags.destCert) },
+  }
 }
 
 async function loadTls(flags: AccessFlags, side: Side): Promise<Access['tls']> {
