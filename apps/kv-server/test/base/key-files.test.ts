@@ -3,9 +3,11 @@
  */
 import { createPrivateKey, X509Certificate } from 'node:crypto'
 import { readFileSync } from 'node:fs'
+import { AsnConvert } from '@peculiar/asn1-schema'
+import { Certificate } from '@peculiar/asn1-x509'
 import { afterAll, beforeAll, describe, expect, test } from 'vitest'
 import { readAuthorities, readPair, readRevoked } from '../../src/base/certificates/files.ts'
-import { isRevoked } from '../../src/base/certificates/revoked.ts'
+import { pem as toPem } from '../../src/member/tls/x509.ts'
 import { Authority, type Files } from '../support/authority.ts'
 
 let authority: Authority
@@ -50,9 +52,39 @@ test.each(SAVED)('loads a revocation list: %s', async (_, save) => {
   const lost = new X509Certificate(files.cert)
   const kept = new X509Certificate(authority.issue({ as: 'kept' }).cert)
   const list = readFileSync(authority.revoke('list.pem', [files]), 'utf8')
-  const { revoked, nextUpdate } = await readRevoked(authority.write('saved.crl', save(list)))
-  expect([isRevoked(lost, revoked), isRevoked(kept, revoked)]).toEqual([true, false])
-  expect(nextUpdate?.getTime()).toBeGreaterThan(Date.now())
+  const [read] = await readRevoked(authority.write('saved.crl', save(list)))
+  expect([read?.revokes(lost), read?.revokes(kept)]).toEqual([true, false])
+  expect(read?.nextUpdate?.getTime()).toBeGreaterThan(Date.now())
+})
+
+/** Changes the serial number to 1. This breaks the signature, which a list does not check. */
+function renumber({ cert }: Files): string {
+  const parsed = AsnConvert.parse(derOf(cert), Certificate)
+  parsed.tbsCertificate.serialNumber = Uint8Array.of(1).buffer
+  return toPem('CERTIFICATE', parsed)
+}
+
+test("a list revokes another CA's certificate only if the serial number is random", async () => {
+  using other = new Authority('other')
+  using respelled = new Authority('Test  Authority')
+  const [own, random] = [renumber(files), other.issue()]
+  const [list] = await readRevoked(respelled.revoke('list.pem', [{ cert: own }, random]))
+  const revokes = (cert: string) => list?.revokes(new X509Certificate(cert))
+  expect([own, renumber(random), random.cert].map(revokes)).toEqual([true, false, true])
+})
+
+test('reads every revocation list in a file, and rejects a truncated one', async () => {
+  const list = readFileSync(authority.revoke('list.pem', [files]), 'utf8')
+  const read = (...lists: string[]) => readRevoked(authority.write('lists.pem', lists.join('\n')))
+  expect(await read(list, authority.ca, list)).toHaveLength(2)
+  await expect(read(list, list.slice(0, 100))).rejects.toThrow(/list 2 in .* is invalid/)
+  await expect(read(list.slice(0, 100), list)).rejects.toThrow(/list 1 in .* is invalid/)
+})
+
+test('reads every complete certificate in a CA file', async () => {
+  const complete = authority.ca + files.cert
+  const file = authority.write('bundle.pem', complete + authority.ca.slice(0, 100))
+  expect(await readAuthorities(file)).toBe(complete)
 })
 
 test('accepts an OpenSSL TRUSTED CERTIFICATE as a CA', async () => {

@@ -43,8 +43,13 @@ export class Authority implements Disposable {
   readonly ca: string
   readonly #issuer: Issued
 
-  constructor(commonName = 'test authority') {
-    this.#issuer = issueCertificate({ commonName, isAuthority: true, ...validity() })
+  constructor(commonName = 'test authority', parent?: Authority) {
+    this.#issuer = issueCertificate({
+      commonName,
+      isAuthority: true,
+      ...validity(),
+      ...(parent && { issuer: parent.#issuer }),
+    })
     this.ca = this.#issuer.certificatePem
     this.caFile = this.write('ca.pem', this.ca)
   }
@@ -66,7 +71,7 @@ export class Authority implements Disposable {
   /** Writes a certificate revocation list, valid for one year by default. */
   revoke(
     name: string,
-    files: readonly Files[],
+    files: readonly Pick<Files, 'cert'>[],
     { nextUpdate = validity().notAfter }: { readonly nextUpdate?: Date } = {},
   ): string {
     const { notBefore } = validity()

@@ -52,16 +52,21 @@ export async function readAuthorities(file: string): Promise<string> {
   return formatPem(await readCertificates(file))
 }
 
-/** Reads a certificate revocation list from a file. Rejects with a {@link CertificateError}. */
-export async function readRevoked(file: string): Promise<RevocationList> {
+/** Reads all certificate revocation lists in a file. Rejects with a {@link CertificateError}. */
+export async function readRevoked(file: string): Promise<readonly RevocationList[]> {
   const blocks = await readBlocks(file)
-  const block = blocks.find(({ label }) => label === null || label === 'X509 CRL')
-  const list = block === undefined ? null : await parseRevocationList(block.der)
-  if (list === null)
+  const found = blocks.filter(({ label }) => label === null || label === 'X509 CRL')
+  if (found.length === 0)
     throw new CertificateError(
       `${file} contains no certificate revocation list${describeFoundBlocks(blocks)}`,
     )
-  return list
+  return Promise.all(
+    found.map(({ der }, at) =>
+      parseRevocationList(der).catch((cause: unknown) => {
+        throw new CertificateError(`revocation list ${at + 1} in ${file} is invalid`, { cause })
+      }),
+    ),
+  )
 }
 
 function formatPem(certificates: readonly X509Certificate[]): string {
@@ -69,8 +74,9 @@ function formatPem(certificates: readonly X509Certificate[]): string {
 }
 
 /** Rejects if the file contains no certificate. */
-async function readCertificates(file: string): Promise<readonly X509Certificate[]> {
-  const blocks = await readBlocks(file)
+export async function readCertificates(file: string): Promise<readonly X509Certificate[]> {
+  // As in etcd, a truncated certificate is skipped, which cannot grant access.
+  const blocks = (await readBlocks(file)).filter(({ isTruncated }) => !isTruncated)
   // OpenSSL's TRUSTED CERTIFICATE blocks end with trust settings, which are ignored.
   const found = blocks.filter(({ label }) => label === null || label.endsWith('CERTIFICATE'))
   if (found.length === 0)

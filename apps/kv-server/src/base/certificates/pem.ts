@@ -7,9 +7,11 @@ export interface Block {
   readonly der: Uint8Array
   /** Whether the key is encrypted with a passphrase (RFC 1421). */
   readonly isEncrypted: boolean
+  /** Whether the END line is missing. */
+  readonly isTruncated: boolean
 }
 
-const FORM = /-----BEGIN ([A-Z0-9 ]+)-----([\s\S]*?)-----END \1-----/g
+const FORM = /-----BEGIN ([A-Z0-9 ]+)-----([\s\S]*?)(-----END \1-----|(?=-----BEGIN )|$)/g
 /** Matches the headers in legacy PEM keys. */
 const HEADERS = /^\s*(?:[\w-]+:.*\n)+/
 
@@ -18,11 +20,12 @@ const HEADERS = /^\s*(?:[\w-]+:.*\n)+/
  * text encoding is unsupported.
  */
 export function blocksIn(bytes: Uint8Array): readonly Block[] {
-  if (isDer(bytes)) return [{ label: null, der: bytes, isEncrypted: false }]
-  return [...decodeText(bytes).matchAll(FORM)].map(([, label = '', body = '']) => ({
+  if (isDer(bytes)) return [{ label: null, der: bytes, isEncrypted: false, isTruncated: false }]
+  return [...decodeText(bytes).matchAll(FORM)].map(([, label = '', body = '', end]) => ({
     label,
     der: new Uint8Array(Buffer.from(body.replace(HEADERS, ''), 'base64')),
     isEncrypted: label.startsWith('ENCRYPTED') || /^\s*Proc-Type:.*ENCRYPTED/.test(body),
+    isTruncated: end === '',
   }))
 }
 

@@ -1,47 +1,52 @@
 /**
- * Certificate revocation lists (RFC 5280, section 5). As in etcd, only the serial numbers are used.
- * The list's expiry date is not enforced, because an expired list would otherwise lock out every
- * client.
+ * Certificate revocation lists (RFC 5280, section 5). As in etcd, a list's signature is not
+ * verified. Its expiry date is not enforced, because an expired list would lock out every client.
  */
 import type { X509Certificate } from 'node:crypto'
-import type { CertificateList } from '@peculiar/asn1-x509'
-
-/** The serial numbers of revoked certificates, in hexadecimal without leading zeros. */
-export type Revoked = ReadonlySet<string>
+import type { Name } from '@peculiar/asn1-x509'
 
 export interface RevocationList {
-  readonly revoked: Revoked
+  revokes(certificate: X509Certificate): boolean
   /** The date by which the CA will issue the next CRL, or null if unspecified. */
   readonly nextUpdate: Date | null
 }
 
-/** Parses a DER-encoded CRL. Returns null if the input is invalid. */
-export async function parseRevocationList(der: Uint8Array): Promise<RevocationList | null> {
-  const list = await listIn(der)
-  if (list === null) return null
-  const { revokedCertificates = [], nextUpdate } = list.tbsCertList
-  return {
-    revoked: new Set(
-      revokedCertificates.map(({ userCertificate }) =>
-        withoutZeros(Buffer.from(userCertificate).toString('hex')),
-      ),
+/**
+ * CAs that count their certificates use the same serial numbers. A number with more hexadecimal
+ * digits is random, so it identifies a certificate even on another CA's list, which etcd honours.
+ */
+const MAX_COUNTER_DIGITS = 12
+
+/** Parses a DER-encoded CRL. Rejects if the input is invalid. */
+export async function parseRevocationList(der: Uint8Array): Promise<RevocationList> {
+  const { AsnConvert } = await import('@peculiar/asn1-schema')
+  const { Certificate, CertificateList } = await import('@peculiar/asn1-x509')
+  const { tbsCertList } = AsnConvert.parse(der, CertificateList)
+  const { issuer, revokedCertificates = [], nextUpdate } = tbsCertList
+  const serials = new Set(
+    revokedCertificates.map(({ userCertificate }) =>
+      withoutZeros(Buffer.from(userCertificate).toString('hex')),
     ),
+  )
+  return {
+    revokes({ serialNumber, raw }) {
+      const serial = withoutZeros(serialNumber)
+      if (!serials.has(serial)) return false
+      if (serial.length > MAX_COUNTER_DIGITS) return true
+      const { tbsCertificate } = AsnConvert.parse(raw, Certificate)
+      return normalizeName(tbsCertificate.issuer) === normalizeName(issuer)
+    },
     nextUpdate: nextUpdate?.getTime() ?? null,
   }
 }
 
-async function listIn(der: Uint8Array): Promise<CertificateList | null> {
-  const { AsnConvert } = await import('@peculiar/asn1-schema')
-  const { CertificateList } = await import('@peculiar/asn1-x509')
-  try {
-    return AsnConvert.parse(der, CertificateList)
-  } catch {
-    return null
-  }
-}
-
-export function isRevoked(certificate: X509Certificate, revoked: Revoked): boolean {
-  return revoked.has(withoutZeros(certificate.serialNumber))
+/** Ignores string types, order, case and spaces, because tools encode the same name differently. */
+function normalizeName(name: Name): string {
+  return Array.from(name)
+    .flat()
+    .map(({ type, value }) => `${type}=${value.toString().toLowerCase().replaceAll(' ', '')}`)
+    .toSorted()
+    .join()
 }
 
 function withoutZeros(hex: string): string {

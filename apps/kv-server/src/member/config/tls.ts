@@ -75,7 +75,7 @@ export function resolveClientTls(
     crlFile: settings['client-crl-file'] || null,
     // As in etcd, a CA file implies that client certificates are required.
     requiresCertificate: settings['client-cert-auth'] || trustedCaFile !== null,
-    allowedCommonNames: [],
+    allowedCommonNames: settings['client-cert-allowed-cn'],
     allowedHostnames: settings['client-cert-allowed-hostname'],
     checksCallerAddress: false,
     selfSigned: isAuto ? resolveSelfSigned(settings, context) : null,
@@ -126,7 +126,7 @@ export function resolvePeerTls(settings: SecuritySettings, context: TlsContext):
 
 /**
  * Returns warnings for weak cipher suites, and for TLS flags that are ignored because no listen URL
- * uses HTTPS.
+ * uses HTTPS or because callers need no certificate.
  */
 export function tlsWarnings(
   settings: SecuritySettings,
@@ -136,10 +136,22 @@ export function tlsWarnings(
     names.filter((name) => isGiven(settings[name])).map((name) => `--${name}`)
   const clients = isWanted.clients ? [] : given(CLIENT_TLS)
   const members = isWanted.members ? [] : given(PEER_TLS)
+  const unenforced = (side: 'client' | 'peer', ca: FileFlag): readonly string[] =>
+    settings[ca] !== ''
+      ? []
+      : given([`${side}-crl-file`, `${side}-cert-allowed-cn`, `${side}-cert-allowed-hostname`]).map(
+          (flag) => `${flag} keeps nobody out, because ${side}s need no certificate: set --${ca}`,
+        )
   const idle = 'no listen URL is https'
   const weak = settings['cipher-suites'].filter(isTooWeak)
   return [
     ...weak.map((suite) => `--cipher-suites: ${suite} is too weak and is disabled`),
+    ...(isWanted.clients && !settings['client-cert-auth']
+      ? unenforced('client', 'trusted-ca-file')
+      : []),
+    ...(isWanted.members && !settings['peer-client-cert-auth']
+      ? unenforced('peer', 'peer-trusted-ca-file')
+      : []),
     ...(clients.length > 0
       ? [`TLS for clients is disabled: ${idle}; ignored: ${clients.join(', ')}`]
       : []),
@@ -158,6 +170,7 @@ const CLIENT_TLS = [
   'client-cert-auth',
   'trusted-ca-file',
   'client-crl-file',
+  'client-cert-allowed-cn',
   'client-cert-allowed-hostname',
 ] as const
 

@@ -7,6 +7,7 @@ import {
   isScalar,
   isSeq,
   LineCounter,
+  type Pair,
   parseAllDocuments,
   type Scalar,
   type YAMLMap,
@@ -14,6 +15,7 @@ import {
 import { didYouMean } from '../../base/arguments/suggestions.ts'
 import { ConfigFileError } from '../../base/arguments/usage.ts'
 import { decodeText } from '../../base/text/text-file.ts'
+import { splitList } from './kinds.ts'
 
 /** A flag set in the file, with its value converted to command-line syntax. */
 interface FileEntry {
@@ -52,6 +54,7 @@ const SECTIONS: Readonly<Record<string, Section>> = {
     'client-key-file': 'client-key-file',
     'client-cert-auth': 'client-cert-auth',
     'trusted-ca-file': 'trusted-ca-file',
+    'allowed-cn': 'client-cert-allowed-cn',
     'allowed-hostname': 'client-cert-allowed-hostname',
     'auto-tls': 'auto-tls',
   },
@@ -67,6 +70,9 @@ const SECTIONS: Readonly<Record<string, Section>> = {
     'skip-client-san-verification': 'peer-skip-client-san-verification',
     'auto-tls': 'peer-auto-tls',
   },
+  // etcd has no keys for revocation lists, but reads the names of its Go fields.
+  clienttlsinfo: { crlfile: 'client-crl-file' },
+  peertlsinfo: { crlfile: 'peer-crl-file' },
   'socket-options': {
     'reuse-port': 'socket-reuse-port',
     'reuse-address': 'socket-reuse-address',
@@ -154,11 +160,8 @@ class Reader {
 
   readEntries(map: YAMLMap, document: Document, section?: Section): FileEntry[] {
     const seen = new Set<string>()
-    return map.items.flatMap(({ key, value: given }) => {
-      const at = isScalar(key) ? (key.range?.[0] ?? 0) : 0
-      // As in etcd, keys are case-insensitive.
-      const found = String(isScalar(key) ? key.value : key).toLowerCase()
-      const value = isAlias(given) ? given.resolve(document) : given
+    return this.#listPairs(map, document).flatMap((pair) => {
+      const { name: found, at } = readKey(pair)
       const meaning = this.#resolveKey(found, section)
       if (meaning === null) {
         this.warn(
@@ -169,6 +172,7 @@ class Reader {
       }
       if (seen.has(found)) this.warn(at, `duplicate key ${found}: the last value is used`)
       seen.add(found)
+      const value = this.#resolveAlias(pair.value, document, at)
       if (isEmpty(value)) return []
       if (typeof meaning === 'string')
         return [
@@ -187,6 +191,42 @@ class Reader {
     return new ConfigFileError(`${this.#path}:${this.#lineAt(at)}: ${why}`)
   }
 
+  /** Expands merge keys (`<<`). Explicit keys take precedence, followed by earlier sources. */
+  #listPairs(map: YAMLMap, document: Document, parents: readonly YAMLMap[] = []): Pair[] {
+    const pairs: Pair[] = []
+    for (const pair of map.items) {
+      const { name, at } = readKey(pair)
+      if (name !== '<<') {
+        pairs.push(pair)
+        continue
+      }
+      const merged = (isSeq(pair.value) ? pair.value.items : [pair.value]).flatMap((item) => {
+        const source = this.#resolveAlias(item, document, at)
+        // Reversed, so that the last of a source's duplicate keys is kept.
+        if (isMap(source) && !parents.includes(source))
+          return this.#listPairs(source, document, [...parents, map]).toReversed()
+        throw this.wrong(at, '<< must refer to another mapping, or a list of mappings')
+      })
+      // YAML keeps a key that precedes `<<`, but etcd replaces it. Either value may be the safe one.
+      if (
+        merged.some((each) => String((findKey(pairs, each) ?? each).value) !== String(each.value))
+      )
+        throw this.wrong(
+          at,
+          '<< conflicts with an earlier key: remove that key, or move << before it',
+        )
+      for (const each of merged) if (!findKey([...pairs, ...map.items], each)) pairs.push(each)
+    }
+    return pairs
+  }
+
+  #resolveAlias(value: unknown, document: Document, at: number): unknown {
+    if (!isAlias(value)) return value
+    const target = value.resolve(document)
+    if (target === undefined) throw this.wrong(at, 'the alias has no anchor earlier in the file')
+    return target
+  }
+
   /** Resolves a key to a flag name or section. Returns null for an unknown key. */
   #resolveKey(key: string, section: Section | undefined): string | Section | null {
     if (section === undefined && this.#understood.names.includes(key)) return key
@@ -201,10 +241,26 @@ class Reader {
   }
 
   #toFlagText(name: string, value: unknown, at: number): string {
-    if (isSeq(value)) return value.items.map((item) => this.#toFlagText(name, item, at)).join(',')
+    if (isSeq(value)) {
+      const text = value.items.map((item) => this.#toFlagText(name, item, at)).join(',')
+      // A template with an unset variable yields `['']`, which would allow every name.
+      if (name.includes('-allowed-') && value.items.length > 0 && splitList(text).length === 0)
+        throw this.wrong(at, `${name} has only empty names: add a name, or remove the key`)
+      return text
+    }
     if (!isScalar(value)) throw this.wrong(at, `${name} must be a value or a list of values`)
     return toFlagText(value, this.#understood.findValueKind(name))
   }
+}
+
+/** Returns a key's name and offset. As in etcd, keys are case-insensitive. */
+function readKey({ key }: Pair): { readonly name: string; readonly at: number } {
+  const at = isScalar(key) ? (key.range?.[0] ?? 0) : 0
+  return { name: String(isScalar(key) ? key.value : key).toLowerCase(), at }
+}
+
+function findKey(pairs: readonly Pair[], like: Pair): Pair | undefined {
+  return pairs.findLast((pair) => readKey(pair).name === readKey(like).name)
 }
 
 /** Converts a YAML scalar to command-line syntax. */

@@ -8,6 +8,7 @@ export interface SecuritySettings {
   readonly 'client-cert-auth': boolean
   readonly 'trusted-ca-file': string
   readonly 'client-crl-file': string
+  readonly 'client-cert-allowed-cn': readonly string[]
   readonly 'client-cert-allowed-hostname': readonly string[]
   readonly 'auto-tls': boolean
   readonly 'peer-cert-file': string
@@ -46,6 +47,7 @@ export const SECURITY_FLAGS: FlagsFor<SecuritySettings> = {
     'CA bundle for verifying clients; makes client certificates mandatory',
   ),
   'client-crl-file': text('path', '', 'certificate revocation list for clients'),
+  'client-cert-allowed-cn': list('names', 'common names allowed in client certificates'),
   'client-cert-allowed-hostname': list('names', 'SAN host names allowed in client certificates'),
   'auto-tls': onOff(false, 'serve clients with a generated self-signed certificate'),
   'peer-cert-file': text('path', '', 'certificate for incoming and outgoing peer connections'),

@@ -6,11 +6,11 @@ import { trustAuthorities } from '@coracle/etcd-client'
 import {
   blameFlags,
   CertificateError,
-  readAuthorities,
+  readCertificates,
   readPair,
   readRevoked,
 } from '../../base/certificates/files.ts'
-import type { Revoked } from '../../base/certificates/revoked.ts'
+import type { RevocationList } from '../../base/certificates/revoked.ts'
 import type { Log } from '../../base/log/log.ts'
 import type { TlsConfig } from '../config/tls.ts'
 import { ensureSelfSigned } from './self-signed.ts'
@@ -21,8 +21,9 @@ interface Material {
   readonly listening: SecureContextOptions
   /** TLS options for outgoing connections. */
   readonly calling: SecureContextOptions
-  /** Revoked certificates. */
-  readonly revoked: Revoked
+  /** The certificates in the CA file. */
+  readonly authorities: readonly X509Certificate[]
+  readonly revocationLists: readonly RevocationList[]
   /** Warnings about the files, such as an expired certificate. */
   readonly warnings: readonly string[]
 }
@@ -108,11 +109,13 @@ async function readMaterial(config: TlsConfig): Promise<Material> {
   const flags = FLAGS[side]
   const ignored: X509Certificate[] = []
   const authorities =
-    trustedCaFile === null ? null : await readAuthorities(trustedCaFile).catch(blameFlags(flags.ca))
+    trustedCaFile === null ? [] : await readCertificates(trustedCaFile).catch(blameFlags(flags.ca))
   const shared = {
     minVersion,
     maxVersion,
-    ...(authorities === null ? {} : trustAuthorities(authorities, (each) => ignored.push(each))),
+    ...(trustedCaFile === null
+      ? {}
+      : trustAuthorities(authorities.map(String), (each) => ignored.push(each))),
     ...(ciphers === null ? {} : { ciphers }),
   }
   const pair = await readPair(config).catch(blameFlags(...flags.pair))
@@ -126,9 +129,8 @@ async function readMaterial(config: TlsConfig): Promise<Material> {
   const calling = { ...shared, ...callingPair }
   check(listening, `TLS for ${side}`)
   check(calling, `TLS for ${side}`)
-  const { revoked, nextUpdate } =
-    crlFile === null ? NO_LIST : await readRevoked(crlFile).catch(blameFlags(flags.crl))
-  const isOld = nextUpdate !== null && nextUpdate.getTime() < Date.now()
+  const revocationLists =
+    crlFile === null ? [] : await readRevoked(crlFile).catch(blameFlags(flags.crl))
   const warnings = [
     ...certificateWarnings(new X509Certificate(pair.cert), {
       file: config.certFile,
@@ -144,11 +146,13 @@ async function readMaterial(config: TlsConfig): Promise<Material> {
       (each) =>
         `the certificate of ${nameCertificate(each)} in ${trustedCaFile} is not trusted: it may sign others, but has no basic constraints. Issue it again with them`,
     ),
-    ...(isOld
-      ? [`revocation list ${crlFile} expired at ${nextUpdate.toISOString()}; it stays in use`]
-      : []),
+    ...revocationLists.flatMap(({ nextUpdate }) =>
+      nextUpdate !== null && nextUpdate.getTime() < Date.now()
+        ? [`revocation list ${crlFile} expired at ${nextUpdate.toISOString()}; it stays in use`]
+        : [],
+    ),
   ]
-  return { listening, calling, revoked, warnings }
+  return { listening, calling, authorities, revocationLists, warnings }
 }
 
 /**
@@ -156,7 +160,6 @@ async function readMaterial(config: TlsConfig): Promise<Material> {
  * client authentication.
  */
 const BOTH = ['serverAuth', 'clientAuth'] as const
-const NO_LIST = { revoked: new Set<string>(), nextUpdate: null }
 
 function check(material: SecureContextOptions, what: string): void {
   try {

@@ -4,7 +4,6 @@ import type { PeerCertificate, TLSSocket } from 'node:tls'
 import type { EtcdServerOptions } from '@coracle/etcd-api'
 import { checkHostName } from '@coracle/etcd-client'
 import type { TlsMaterial } from '@coracle/transport-tcp'
-import { isRevoked } from '../../base/certificates/revoked.ts'
 import type { TlsConfig } from '../config/tls.ts'
 import {
   checkAllowedNames,
@@ -80,34 +79,37 @@ function checkPeer(
 
 /** Validates the remote certificate. Returns the rejection reason, or null if it is accepted. */
 function findRejectionReason(socket: TLSSocket, { config, material }: Certificates): string | null {
+  // Before Node 24, only the first call on a socket returns the chain.
   const certificate = socket.getPeerX509Certificate()
   // Check for a missing certificate first, because Node reports a resumed TLS 1.3 session as
   // authorized even without a certificate.
   if (certificate === undefined) return config.requiresCertificate ? NO_CERTIFICATE : null
   if (config.requiresCertificate && !socket.authorized)
     return explainVerifyError(certificate, String(socket.authorizationError), config)
-  for (const each of listChain(certificate))
-    if (isRevoked(each, material.revoked))
-      return `the certificate of ${nameCertificate(each)} was revoked in ${config.crlFile}`
+  const revoked = findRevoked(certificate, material)
+  if (revoked !== undefined)
+    return `the certificate of ${nameCertificate(revoked)} was revoked in ${config.crlFile}`
   const rejection = checkAllowedNames(certificate, config)
   return rejection === null ? null : `${rejection}: ${nameCertificate(certificate)}`
 }
 
 /**
- * Returns the certificate chain. Stops at the first repeated certificate, because a root CA is its
- * own issuer.
+ * Checks every certificate that the caller sent, and their issuers in the CA file, which the caller
+ * does not need to send.
  */
-function listChain(certificate: X509Certificate): readonly X509Certificate[] {
-  const chain: X509Certificate[] = []
-  let next: X509Certificate | undefined = certificate
-  while (
-    next !== undefined &&
-    !chain.some((each) => each.fingerprint256 === next?.fingerprint256)
-  ) {
-    chain.push(next)
-    next = next.issuerCertificate
+function findRevoked(
+  certificate: X509Certificate,
+  { authorities, revocationLists }: Certificates['material'],
+): X509Certificate | undefined {
+  if (revocationLists.length === 0) return undefined
+  const chain = new Set([certificate])
+  for (const each of chain) {
+    if (revocationLists.some((list) => list.revokes(each))) return each
+    if (each.issuerCertificate) chain.add(each.issuerCertificate)
+    for (const ca of authorities)
+      if (each.checkIssued(ca) && each.verify(ca.publicKey)) chain.add(ca)
   }
-  return chain
+  return undefined
 }
 
 async function checkSocketAddress(

@@ -308,3 +308,20 @@ describe('--auth-token', () => {
     expect(configOf(`--auth-token=${text}`).warnings).toEqual([warning])
   })
 })
+
+test.each([
+  ['client', ''],
+  ['peer', 'peer-'],
+])('warns about a %s restriction if callers need no certificate', (side, prefix) => {
+  const flags = [
+    `--listen-${side}-urls=https://127.0.0.1:1`,
+    '--advertise-client-urls=https://127.0.0.1:1',
+    `--${prefix}cert-file=cert`,
+    `--${prefix}key-file=key`,
+    `--${side}-cert-allowed-cn=app`,
+  ]
+  const warning = `--${side}-cert-allowed-cn keeps nobody out, because ${side}s need no certificate: set --${prefix}trusted-ca-file`
+  expect(configOf(...flags).warnings).toContain(warning)
+  for (const flag of ['trusted-ca-file=ca', 'client-cert-auth'])
+    expect(configOf(...flags, `--${prefix}${flag}`).warnings).not.toContain(warning)
+})

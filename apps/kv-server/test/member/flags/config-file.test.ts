@@ -221,6 +221,11 @@ listen-client-urls: https://127.0.0.1:2379
     ],
     ['name: { a: b }', ':1: name must be a value or a list of values'],
     ['name: [', ':1: '],
+    ['client-transport-security: *typo', ':1: the alias has no anchor'],
+    ['name: a\n<<: { name: b }', ':2: << conflicts with an earlier key'],
+    ['<<: text', ':1: << must refer to another mapping'],
+    ['peer-transport-security: &a { <<: *a }', ':1: << must refer to another mapping'],
+    ["peer-transport-security: { allowed-cn: [''] }", ':1: peer-cert-allowed-cn has only empty'],
     ['- name', 'must be a mapping of names to values'],
     ['config-file: other.yml', 'is not allowed in a configuration file'],
     ['discovery: https://discovery.etcd.io/x', ':1: discovery is not supported'],
@@ -245,4 +250,14 @@ listen-client-urls: https://127.0.0.1:2379
       stderr: `coracle: ${path} must be a mapping of names to values\n`,
     })
   })
+})
+
+test.each([
+  '<<: { <<: { name: a } }',
+  '<<: [{ name: a }, { name: b }]',
+  '<<: { name: b }\nname: a',
+  'name: a\n<<: { name: a }',
+  '<<: { name: b, name: a }',
+])('a merge key yields to explicit keys and to earlier sources: %j', (text) => {
+  expect(read(text)).toMatchObject({ config: { name: 'a' }, warnings: [] })
 })

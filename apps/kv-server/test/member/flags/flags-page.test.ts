@@ -24,6 +24,7 @@ variables are ignored.
 \`--config-file\` (\`ETCD_CONFIG_FILE\`) loads a YAML file instead. All other flags and variables are then ignored
 with a warning, except the root password. The file accepts flag names as keys, plus etcd's \`client-transport-security\`,
 \`peer-transport-security\` and \`discovery-config\` sections. Durations without a unit are in nanoseconds.
+A merge key (\`<<\`) must precede the keys that override it. List items cannot contain commas.
 
 Unknown flags cause an error, while unknown environment variables and configuration keys log a warning. Both messages suggest
 the closest name.
@@ -124,8 +125,8 @@ URL to \`https\` and restart it.
 Certificates, keys, CAs and revocation lists are checked for changes every second and reloaded for new connections. If
 the new files are invalid or mismatched, the member logs a warning and keeps the previous ones.
 
-As in etcd, revocation checks compare only serial numbers. The member logs a warning at startup if the revocation list
-has expired.
+A revocation file may contain several PEM lists. They apply to a caller's certificate and its CAs. Serial numbers of up to
+48 bits must be on their issuer's list; etcd ignores issuers. Expired lists stay in use, with a warning.
 
 See [Certificates](certificates.md) for the validation rules.
 

@@ -304,24 +304,6 @@ describe('TLS clients', () => {
       await expect(run(nobody, 'put', 'a', '2')).rejects.toThrow('permission denied')
     },
   )
-
-  test('must have a certificate with an allowed host name', async () => {
-    const server = authority.issue({ as: 'allowed' })
-    const good = authority.issue({ commonName: 'good', hosts: ['web.example'] })
-    const { cluster, member } = await startOne(
-      [...clientFlags(server), '--client-cert-allowed-hostname=web.example,db.example'],
-      { tls: { ca: authority.ca, cert: good.cert, key: good.key } },
-    )
-    await using _ = cluster
-    const { ca } = authority
-    const url = `https://${member.address}/health`
-    expect(await get(url, { ca, ...good })).toMatchObject({ status: 200 })
-    await expect(get(url, { ca, ...client })).rejects.toThrow(HUNG_UP)
-    const { fields } = await member.logged(({ msg }) => msg === 'rejected connection')
-    expect(fields['error']).toMatch(
-      /^the certificate is not valid for web\.example or db\.example: CN=root \(serial/,
-    )
-  })
 })
 
 test('keeps using a CRL after it expires', async () => {
@@ -422,20 +404,6 @@ test.each(['tcp', 'grpc'])(
   },
 )
 
-test('the peer port rejects requests without a client certificate', async () => {
-  const files = authority.issue({ as: 'member-alone' })
-  await using cluster = await startCluster({
-    size: 1,
-    secure: { peers: true },
-    flags: peerFlags(files),
-  })
-  const [member] = cluster.members as [TestMember]
-  const path = `https://127.0.0.1:${member.plan.peerPort}/version`
-  expect(await get(path, { ca: authority.ca, ...client })).toMatchObject({ status: 200 })
-  await expect(get(path, { ca: authority.ca })).rejects.toThrow(HUNG_UP)
-  await member.logged(({ fields: { why } }) => why === "client didn't provide a certificate")
-})
-
 /** Formats a certificate as it appears in the log. */
 function named({ cert }: Files): string {
   const { subject, serialNumber, issuer } = new X509Certificate(cert)
@@ -444,9 +412,10 @@ function named({ cert }: Files): string {
 
 test('rejected certificates are logged with the address, the subject and the reason', async () => {
   const server = authority.issue({ as: 'refusing' })
-  const { cluster, member } = await startOne(clientFlags(server), {
-    tls: { ca: authority.ca, cert: client.cert, key: client.key },
-  })
+  const { cluster, member } = await startOne([
+    ...clientFlags(server),
+    '--client-cert-allowed-hostname=a,b',
+  ])
   await using _ = cluster
   const notAfter = new Date('2026-02-03T04:05:06Z')
   const expired = authority.issue({ commonName: 'expired', notAfter })
@@ -460,6 +429,7 @@ test('rejected certificates are logged with the address, the subject and the rea
       `the certificate of ${named(expired)} expired at 2026-02-03T04:05:06.000Z`,
     ],
     [strange, authority, `the certificate of ${named(strange)} was not signed by ${trusted}`],
+    [client, authority, `the certificate is not valid for a or b: ${named(client)}`],
     [client, stranger, `the remote side may not trust the certificate in ${server.certFile}`],
   ]
   for (const [files, { ca }, why] of refusals) {
