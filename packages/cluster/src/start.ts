@@ -1,4 +1,6 @@
+import { consoleLog, guardLog } from '@coracle/raft-core/log'
 import type { RunningMember } from './member/member.ts'
+import { isRemoval } from './member/shutdown.ts'
 import { startInThisThread } from './member/start-member.ts'
 import type { MemberOptions } from './options.ts'
 import { startInWorker } from './thread/main/start-in-worker.ts'
@@ -19,8 +21,18 @@ import { startInWorker } from './thread/main/start-in-worker.ts'
  * await using member = await startMember({ stateMachine, address, founders, secret, location })
  * await member.node.propose(command)
  */
-export function startMember<Result>(
+export async function startMember<Result>(
   options: MemberOptions<Result>,
 ): Promise<RunningMember<Result>> {
-  return options?.workerThread === true ? startInWorker(options) : startInThisThread(options)
+  const member = await (options?.workerThread === true
+    ? startInWorker(options)
+    : startInThisThread(options))
+  const log = guardLog(options.log ?? consoleLog)
+  const report = (cause: Error | null): void => {
+    if (cause === null || isRemoval(cause)) return
+    const message = `the member has stopped (${String(cause)}). Fix the cause, and restart the process`
+    log({ level: 'error', type: 'failed', message })
+  }
+  member.stopped.then(report, report)
+  return member
 }

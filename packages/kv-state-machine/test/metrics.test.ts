@@ -1,4 +1,5 @@
-import { expect, test } from 'vitest'
+import { formatMetrics } from '@coracle/raft-core'
+import { expect, test, vi } from 'vitest'
 import { startCluster } from './kv-cluster.ts'
 
 test("a store adds its size, quota, keys, leases and watchers to the node's metrics", async () => {
@@ -15,4 +16,32 @@ test("a store adds its size, quota, keys, leases and watchers to the node's metr
     coracle_kv_leases: 2,
     coracle_kv_watchers: 1,
   })
+})
+
+test('the metrics count leases without listing them', async () => {
+  const { kv, stateMachine } = await startCluster()
+  await kv.leases.grant(60)
+  const leases = vi.spyOn(stateMachine, 'leases')
+  expect(formatMetrics(kv.metrics())).toContain('coracle_kv_leases 1\n')
+  expect(leases).not.toHaveBeenCalled()
+})
+
+test.each([
+  ['overload', { maxPendingProposals: 5 }],
+  ['quota', { quotaBackendBytes: 5_000 }],
+])('the metrics count the writes that are rejected because of %s', async (reason, options) => {
+  const { kv } = await startCluster(options)
+  const puts = Array.from({ length: 20 }, () => kv.put('key', 'x'.repeat(500)))
+  const { length } = (await Promise.allSettled(puts)).filter(({ status }) => status === 'rejected')
+  expect(length).toBeGreaterThan(0)
+  expect(formatMetrics(kv.metrics())).toContain(`rejected_total{reason="${reason}"} ${length}\n`)
+})
+
+test('a store warns once when it approaches its quota', async () => {
+  const onWarning = vi.fn()
+  const { kv } = await startCluster({ quotaBackendBytes: 100_000, onWarning })
+  for (const key of 'ab') await kv.put(key, 'x'.repeat(41_000))
+  expect(onWarning).not.toHaveBeenCalled()
+  for (const key of 'cd') await kv.put(key, 'x')
+  expect(onWarning.mock.calls).toEqual([[expect.stringContaining('82% of its quota')]])
 })

@@ -1,5 +1,6 @@
-import type { RaftEvent, Trace } from './trace.ts'
+import type { RaftEvent, TransportEvent } from './trace.ts'
 import type { Membership, Position } from './types.ts'
+import { warnUnknownOptions } from './warnings.ts'
 
 /** Formats a position as `term/index`. */
 export function formatPosition({ term, index }: Position): string {
@@ -13,9 +14,22 @@ export function formatMembership({ voters, outgoing, learners }: Membership): st
   return `${voters.join(' ') || 'nobody'}${leaving}${learning}`
 }
 
-/** Describes a trace event in one line of text. */
-export function describeEvent(event: RaftEvent): string {
-  return `${event.node} ${describeAction(event)}`
+/** Describes an event of a node or a transport in one line of text. */
+export function describeEvent(event: RaftEvent | TransportEvent): string {
+  return 'node' in event ? `${event.node} ${describeAction(event)}` : describeConnection(event)
+}
+
+function describeConnection(event: TransportEvent): string {
+  switch (event.type) {
+    case 'peer-connected':
+      return `connected to ${event.address}`
+    case 'peer-unreachable':
+      return `cannot reach ${event.address}: ${event.why}`
+    case 'connection-refused':
+      return `refused a connection from ${event.remote}: ${event.why}`
+    case 'message-refused':
+      return `cannot send a message to ${event.peer}: ${event.why}`
+  }
 }
 
 function describeAction(event: RaftEvent): string {
@@ -74,7 +88,7 @@ function describeAction(event: RaftEvent): string {
 }
 
 /** High-volume event types, which are emitted for every command. */
-const PER_COMMAND: readonly RaftEvent['type'][] = [
+const PER_COMMAND: readonly (RaftEvent | TransportEvent)['type'][] = [
   'message-sent',
   'message-received',
   'entries-appended',
@@ -83,8 +97,8 @@ const PER_COMMAND: readonly RaftEvent['type'][] = [
 ]
 
 /**
- * A trace that logs to the console, one line per event. Events that occur with every command are
- * logged only with `{ everything: true }`.
+ * A trace for a node or a transport, which logs one line per event to the console. Events that occur
+ * with every command are logged only with `{ everything: true }`.
  *
  * @example
  * ```ts
@@ -94,9 +108,11 @@ const PER_COMMAND: readonly RaftEvent['type'][] = [
  * // b became leader at term 2
  * ```
  */
-export function consoleTrace({
-  everything = false,
-}: { readonly everything?: boolean } = {}): Trace {
+export function consoleTrace(
+  options: { readonly everything?: boolean } = {},
+): (event: RaftEvent | TransportEvent) => void {
+  warnUnknownOptions('consoleTrace', options, ['everything'])
+  const { everything = false } = options
   return (event) => {
     // eslint-disable-next-line no-console -- this function logs to the console
     if (everything || !PER_COMMAND.includes(event.type)) console.log(describeEvent(event))

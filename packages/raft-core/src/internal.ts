@@ -12,12 +12,15 @@ export { AbortScope, nextTurn, onAbort, sleep, unlessAborted } from './waiting.t
 
 // Running or imitating a node
 export type { UnloadContext } from './contracts/group-context.ts'
+export { ApplyMonitor, noteRestored } from './contracts/state-machine-mistakes.ts'
 export { recognizeCopies } from './copies.ts'
 export { checkResults, withEntries } from './node/applier.ts'
 export { checkStateMachine, checkWaiting } from './node/arguments.ts'
 export { awaitReplay } from './node/await-replay.ts'
 export { START_OPTIONS } from './node/node.ts'
+export { nodeWarnings, type Report } from './node/node-warnings.ts'
 export { leadsIn } from './node/run-while-leader.ts'
+export { stoppedStatus } from './node/status.ts'
 export { Watchers } from './node/watchers.ts'
 
 // Metrics

@@ -1,4 +1,5 @@
-/** Reports likely configuration mistakes that do not justify an error. */
+/** Reports likely mistakes, and problems that no call can report as an error. */
+import { type Environment, systemEnvironment } from './environment.ts'
 
 /** Receives a warning. Must not throw. */
 export type Warn = (message: string) => void
@@ -17,6 +18,49 @@ export function emitWarning(message: string): void {
   const host = globalThis as Host
   if (host.process?.emitWarning === undefined) host.console?.warn(message)
   else host.process.emitWarning(message, 'CoracleWarning')
+}
+
+/** A member or leader that is missing for this long is no longer just restarting or starting late. */
+export const OUTAGE_MS = 300_000
+
+const MAX_QUOTED_LENGTH = 300
+
+/** Escapes and shortens a name or an error that a remote host may have supplied. */
+export function quote(value: unknown): string {
+  // The error for a host with several addresses has no message of its own.
+  if (value instanceof AggregateError) return quote(value.errors.join('; '))
+  const text = value instanceof Error ? value.message : String(value)
+  return JSON.stringify(text.trim().slice(0, MAX_QUOTED_LENGTH))
+}
+
+const MAX_SIMILAR_WARNINGS = 10
+const LIMIT_PERIOD_MS = 60_000
+
+/** Passes a warning to `warn`, unless there have been too many of its kind. */
+export type WarningLimit = (kind: string, message: string, warn: Warn) => void
+
+/** Keeps one cause from producing a warning for each of thousands of groups or calls. */
+export function warningLimit(clock: Pick<Environment, 'now'>): WarningLimit {
+  const counts = new Map<string, number>()
+  let resetAtMs = -Infinity
+  return (kind, message, warn) => {
+    if (clock.now() >= resetAtMs) {
+      counts.clear()
+      resetAtMs = clock.now() + LIMIT_PERIOD_MS
+    }
+    const count = (counts.get(kind) ?? 0) + 1
+    counts.set(kind, count)
+    if (count < MAX_SIMILAR_WARNINGS) warn(message)
+    else if (count === MAX_SIMILAR_WARNINGS)
+      warn(`${message} (similar warnings are omitted for up to a minute)`)
+  }
+}
+
+let processLimit: WarningLimit | undefined
+
+function emitUnlessRepeated(message: string): void {
+  processLimit ??= warningLimit(systemEnvironment())
+  processLimit(message, message, emitWarning)
 }
 
 /** Prefixes a message, because a process may run thousands of groups. */
@@ -38,7 +82,7 @@ export function warnUnknownOptions<Options extends object>(
   caller: string,
   options: Options,
   known: readonly (keyof Options & string)[],
-  warn: Warn = emitWarning,
+  warn: Warn = emitUnlessRepeated,
 ): Options {
   const isKnown = (name: string): boolean => (known as readonly string[]).includes(name)
   const given = Object.entries(options).filter(([, value]) => value !== undefined)

@@ -1,6 +1,6 @@
 import { statfs } from 'node:fs/promises'
 import { setTimeout } from 'node:timers/promises'
-import { hasErrorCode, isDiskFull } from '@coracle/raft-core/internal'
+import { AbortScope, hasErrorCode, isDiskFull } from '@coracle/raft-core/internal'
 
 /**
  * Makes writes wait and retry, instead of failing, when disk space or file descriptors run out. The
@@ -33,7 +33,8 @@ export async function retryOnExhaustion<Result>(
         if (waiting === undefined || !isRetryable(error)) throw error
         const { retryMs = 500, signal } = waiting
         end ??= waiting.onFull(error)
-        await setTimeout(retryMs, null, { signal }).catch(() => Promise.reject(error))
+        using scope = new AbortScope(signal)
+        await setTimeout(retryMs, null, { signal: scope.signal }).catch(() => Promise.reject(error))
       }
     }
   } finally {

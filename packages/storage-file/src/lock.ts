@@ -32,7 +32,8 @@ export function lockDirectory(location: string): Promise<AsyncDisposable> {
   return attempt(location, async () => {
     const lock = await (process.platform === 'win32' ? lockOutside : lockAnywhere)(location)
     if (lock !== null) return lock
-    const message = 'is in use by another process; stop that process or use another directory'
+    const message =
+      'is in use by another process, or is still open in this one; stop that process, close the storage, or use another directory'
     throw new StorageError('LOCKED', message, { location })
   })
 }

@@ -1,6 +1,11 @@
 /** Opens gRPC channels to peers. */
 import { outboundTls, placeToCall, withServerName } from '@coracle/raft-core/transport'
-import { type ChannelOptions, type Client, credentials } from '@grpc/grpc-js'
+import {
+  type ChannelCredentials,
+  type ChannelOptions,
+  type Client,
+  credentials,
+} from '@grpc/grpc-js'
 import { createSecureContext } from 'node:tls'
 import { DedicatedClient } from './dedicated-client.ts'
 import type { Resolved } from './options.ts'
@@ -31,7 +36,10 @@ export function isHangUp(options: Resolved, address: string, why: string): boole
 export function openClient(
   options: Resolved,
   address: string,
-  { isBulk }: { readonly isBulk: boolean },
+  {
+    isBulk,
+    onTlsError,
+  }: { readonly isBulk: boolean; readonly onTlsError?: (error: Error) => void },
 ): Client {
   const channel = { ...channelOptions(options), ...(isBulk ? {} : pingOptions(options)) }
   const place = placeToCall(address, options)
@@ -41,10 +49,26 @@ export function openClient(
   const { servername, checkServerIdentity, rejectUnauthorized } = outbound
   const verification = { checkServerIdentity, rejectUnauthorized }
   const secure = credentials.createFromSecureContext(createSecureContext(outbound), verification)
+  if (onTlsError) observeTlsErrors(secure, onTlsError)
   return new DedicatedClient(place, secure, {
     ...channel,
     'grpc.ssl_target_name_override': servername || NO_SERVER_NAME,
   })
+}
+
+/** grpc-js reduces a TLS error to its message. Only its connector sees the error's code. */
+function observeTlsErrors(secure: ChannelCredentials, onError: (error: Error) => void): void {
+  const createConnector = secure._createSecureConnector.bind(secure)
+  secure._createSecureConnector = (...args) => {
+    const connector = createConnector(...args)
+    const connect = connector.connect.bind(connector)
+    connector.connect = (socket) => {
+      const connecting = connect(socket)
+      connecting.catch(onError)
+      return connecting
+    }
+    return connector
+  }
 }
 
 /** Channel options shared by clients and servers. */

@@ -64,7 +64,8 @@ export class Link {
   }
 
   #call(peer: NodeId, address: string): void {
-    const parts = { peer, address, onEnded: (why: string) => this.#ended(address, why) }
+    const onEnded = (why: string, cause?: Error): void => this.#ended(address, why, cause)
+    const parts = { peer, address, onEnded }
     const onEstablished = (): void => {
       this.#isEstablished = true
       this.reconnector.connected()
@@ -79,14 +80,14 @@ export class Link {
     })
   }
 
-  #ended(address: string, why: string): void {
+  #ended(address: string, why: string, cause: Error | undefined): void {
     const wasEstablished = this.#isEstablished
     const hadBulk = this.hasBulk
     this.#disconnect()
     if (wasEstablished) this.reconnector.ended(why)
     else if (hadBulk) this.reconnector.failed(`cannot open the bulk connection: ${why}`)
     else if (isHangUp(this.#options, address, why)) this.reconnector.hungUp(why)
-    else this.reconnector.failed(why)
+    else this.reconnector.failed(cause ?? why)
   }
 
   #disconnect(): void {

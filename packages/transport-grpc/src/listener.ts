@@ -6,6 +6,7 @@ import {
   checkCallerIdentity,
   formatPlace,
   type InboundObservers,
+  listenError,
 } from '@coracle/raft-core/transport'
 import {
   type handleBidiStreamingCall,
@@ -57,8 +58,7 @@ export class Listener {
         this.#shared.push(await openSharedPort(this.#server, place, this.#options))
       } catch (cause) {
         await this.close()
-        const why = cause instanceof Error ? cause.message : String(cause)
-        throw new Error(`cannot listen on ${formatPlace(place)}: ${why}`, { cause })
+        throw listenError(place, cause as Error)
       }
     }
   }

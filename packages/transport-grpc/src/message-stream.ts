@@ -1,6 +1,7 @@
 /** One outbound Messages call, on its own connection. */
 import type { NodeId } from '@coracle/raft-core'
-import type { Client, ClientDuplexStream, Metadata } from '@grpc/grpc-js'
+import { handshakeError } from '@coracle/raft-core/transport'
+import { type Client, type ClientDuplexStream, type Metadata, status } from '@grpc/grpc-js'
 import { openClient } from './dial.ts'
 import { helloMetadata, replyRejection } from './handshake.ts'
 import { expectKeepalives, isKeepalive } from './keepalive.ts'
@@ -13,7 +14,7 @@ interface Parts {
   readonly isBulk: boolean
   readonly onEstablished: (welcome: Metadata) => void
   /** Called at most once when the stream ends, and never after `close`. */
-  readonly onEnded: (why: string) => void
+  readonly onEnded: (why: string, cause?: Error) => void
 }
 
 export class MessageStream {
@@ -29,7 +30,8 @@ export class MessageStream {
     const { path, requestSerialize, responseDeserialize } = MESSAGES
     const purpose = isBulk ? { bulkKeepaliveMs: keepaliveMs } : { incarnation }
     const hello = helloMetadata({ cluster, from, to, ...purpose })
-    const client = openClient(options, address, { isBulk })
+    let cause: Error | undefined
+    const client = openClient(options, address, { isBulk, onTlsError: (error) => (cause = error) })
     const call = client.makeBidiStreamRequest(
       path,
       requestSerialize,
@@ -40,14 +42,18 @@ export class MessageStream {
     const end = (why: string): void => {
       if (this.#isClosed) return
       this.close()
-      onEnded(why)
+      onEnded(why, cause)
+    }
+    const reject = (why: string): void => {
+      cause = handshakeError(why)
+      end(why)
     }
     this.#client = client
     this.#call = call
     this.#deadline = setTimeout(() => end('handshake timeout'), handshakeTimeoutMs)
     call.on('metadata', (welcome) => {
       const objection = replyRejection(welcome, cluster, to)
-      if (objection !== null) return end(objection)
+      if (objection !== null) return reject(objection)
       clearTimeout(this.#deadline)
       if (!this.#isClosed) onEstablished(welcome)
     })
@@ -56,7 +62,10 @@ export class MessageStream {
     })
     // Ignore errors here, because a status event with the same details always follows.
     call.on('error', () => {})
-    call.on('status', ({ details }) => end(details || 'the peer ended the stream'))
+    call.on('status', ({ code, details }) => {
+      if (code === status.FAILED_PRECONDITION) reject(details)
+      else end(details || 'the peer ended the stream')
+    })
     if (isBulk) expectKeepalives(call, keepaliveMs, end)
   }
 

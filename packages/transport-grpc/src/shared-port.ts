@@ -5,8 +5,10 @@ import {
   ConnectionLimit,
   explainTlsError,
   formatAddress,
+  handshakeError,
   inboundTls,
   type Place,
+  tlsFailure,
 } from '@coracle/raft-core/transport'
 import type { Server } from '@grpc/grpc-js'
 import { createServer, type Server as Listener, type Socket } from 'node:net'
@@ -122,9 +124,10 @@ function secureListener(
   options: Resolved,
   onAuthorized: (socket: TLSSocket) => void,
 ): Listener {
-  const report = (socket: Socket, why: string): void => {
+  const report = (socket: Socket, why: string, cause: Error): void => {
     const remote = formatAddress(socket.remoteAddress ?? 'unknown', socket.remotePort ?? 0)
     options.trace({ type: 'connection-refused', remote, why })
+    options.warnings?.rejectedCaller(remote, cause)
     socket.destroy()
   }
   const listener = createSecureServer({
@@ -137,14 +140,18 @@ function secureListener(
   // closes.
   listener.on('keylog', (_line, socket) => socket.remoteAddress)
   listener.on('tlsClientError', (error, socket) =>
-    report(socket, `TLS failed: ${explainTlsError(options.tls, error, socket)}`),
+    report(
+      socket,
+      `TLS failed: ${explainTlsError(options.tls, error, socket)}`,
+      tlsFailure(error, socket),
+    ),
   )
   return listener.on('secureConnection', (socket: TLSSocket) => {
     socket.on('error', () => {})
     // Read `options.tls` for each connection, because `renewTls` replaces it.
     authorizeCaller(options.tls, socket).then(
       () => onAuthorized(socket),
-      (error: Error) => report(socket, error.message),
+      (error: Error) => report(socket, error.message, handshakeError(error.message)),
     )
   })
 }

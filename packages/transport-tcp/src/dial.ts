@@ -1,6 +1,11 @@
 /** Connects to a peer and performs the handshake. */
 import type { NodeId } from '@coracle/raft-core'
-import { outboundTls, placeToCall, withServerName } from '@coracle/raft-core/transport'
+import {
+  handshakeError,
+  outboundTls,
+  placeToCall,
+  withServerName,
+} from '@coracle/raft-core/transport'
 import { connect as connectPlain, type Socket } from 'node:net'
 import { connect as connectSecure } from 'node:tls'
 import { Connection } from './connection.ts'
@@ -59,7 +64,7 @@ function handshake(connection: Connection, options: Resolved, call: Call): Promi
     connection.onPayload((payload) => {
       const welcome = decodeWelcome(payload)
       const objection = replyRejection(welcome, cluster, to)
-      if (objection !== null) return connection.destroy(new Error(objection))
+      if (objection !== null) return connection.destroy(handshakeError(objection))
       connection.established(options.maxMessageBytes)
       // Treat data as a protocol error until the caller installs its own payload handler.
       connection.onPayload(() => connection.destroy(new Error('unexpected data')))

@@ -10,9 +10,12 @@ import {
   explainTlsError,
   formatAddress,
   formatPlace,
+  handshakeError,
   type InboundObservers,
   inboundTls,
+  listenError,
   type Place,
+  tlsFailure,
 } from '@coracle/raft-core/transport'
 import { createServer as createPlainServer, type Server, type Socket } from 'node:net'
 import {
@@ -120,7 +123,7 @@ export class Listener {
     server.on('keylog', (_line: Uint8Array, socket: TLSSocket) => socket.remoteAddress)
     server.on('tlsClientError', (error: Error, socket: TLSSocket) => {
       const why = explainTlsError(this.#options.tls, error, socket)
-      this.#report(formatRemoteEnd(socket), `TLS failed: ${why}`)
+      this.#report(formatRemoteEnd(socket), `TLS failed: ${why}`, tlsFailure(error, socket))
       socket.destroy()
     })
     return server
@@ -128,9 +131,7 @@ export class Listener {
 
   #bind({ server, place }: Endpoint): Promise<void> {
     return new Promise((resolve, reject) => {
-      server.once('error', (cause) =>
-        reject(new Error(`cannot listen on ${formatPlace(place)}: ${cause.message}`, { cause })),
-      )
+      server.once('error', (cause) => reject(listenError(place, cause)))
       // `exclusive` prevents node:cluster workers from sharing the port.
       server.listen({ ...place, exclusive: true }, () => {
         // Once the server is listening, errors such as file descriptor exhaustion affect only one
@@ -152,7 +153,7 @@ export class Listener {
     authorizeCaller(this.#options.tls, socket).then(
       () => this.#detectProtocol(socket, connectionLimit),
       (error: Error) => {
-        this.#report(formatRemoteEnd(socket), error.message)
+        this.#report(formatRemoteEnd(socket), error.message, handshakeError(error.message))
         socket.destroy()
       },
     )
@@ -185,7 +186,8 @@ export class Listener {
     connection.onClosed((why) => {
       this.#connections.delete(connection)
       const violation = why instanceof ProtocolError || why instanceof CodecError
-      if (!replied || violation) this.#report(remote, why.message)
+      if (violation) this.#report(remote, why.message, handshakeError(why.message))
+      else if (!replied) this.#report(remote, why.message)
     })
     connection.onPayload((payload) => {
       const hello = decodeHello(payload)
@@ -231,7 +233,8 @@ export class Listener {
     connection.onClosed(() => clearTimeout(timer))
   }
 
-  #report(remote: string, why: string): void {
+  #report(remote: string, why: string, cause?: Error): void {
+    this.#options.warnings?.rejectedCaller(remote, cause)
     this.#options.trace({ type: 'connection-refused', remote, why })
   }
 }

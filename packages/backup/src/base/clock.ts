@@ -28,7 +28,8 @@ export const systemClock: Clock = {
 export async function sleepOrThrow(clock: Clock, ms: number, signal?: AbortSignal): Promise<void> {
   const timer = new EventEmitter()
   const cancel = clock.after(ms, () => timer.emit('due'))
-  await once(timer, 'due', { signal }).finally(cancel)
+  using scope = new AbortScope(signal)
+  await once(timer, 'due', { signal: scope.signal }).finally(cancel)
 }
 
 export function sleepOnSystemClock(ms: number, signal: AbortSignal): Promise<void> {

@@ -4,6 +4,7 @@ import { coordination } from '@coracle/coordination'
 import type { CallOptions, EtcdClient } from '@coracle/etcd-client'
 import { BACKUP_KEYS } from '@coracle/etcd-protocol'
 import { checkMethods, checkObject } from '@coracle/raft-core/checks'
+import { AbortScope } from '@coracle/raft-core/internal'
 import { BackupError } from '../base/error.ts'
 import { fetchStatus } from './status.ts'
 
@@ -31,7 +32,8 @@ export async function requestFullBackup(
   const { leader } = coordination(client, { prefix: BACKUP_KEYS.prefix })
   const { revision } = await client.put(FULL_REQUEST_KEY, '', { signal })
   for (;;) {
-    await setTimeout(POLL_MS, undefined, { signal })
+    using scope = new AbortScope(signal)
+    await setTimeout(POLL_MS, undefined, { signal: scope.signal })
     const { status } = await fetchStatus(client, { signal })
     if (status !== null && status.fullRevision >= revision) return { revision: status.fullRevision }
     const active = await leader(BACKUP_KEYS.election, signal && { signal })

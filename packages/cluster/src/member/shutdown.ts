@@ -65,6 +65,6 @@ export function closeOperations(
   return { stopped: lifetime.stopped, retire, close, [Symbol.asyncDispose]: close }
 }
 
-function isRemoval(error: unknown): boolean {
+export function isRemoval(error: unknown): boolean {
   return error instanceof RaftError && error.code === 'REMOVED'
 }

@@ -117,6 +117,8 @@ async function start<Result>(
       onWarning: () => {},
       onSnapshotFailure: (message) =>
         settings.log({ level: 'warn', type: 'snapshot-failed', message }),
+      onStateMachineMistake: (message) =>
+        settings.log({ level: 'warn', type: 'state-machine-mistake', message }),
       maySendProposals: hooks?.maySendProposals,
       signal,
     }),

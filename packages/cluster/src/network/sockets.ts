@@ -1,13 +1,8 @@
 /** Socket-based network with one authenticated port per member. */
 import { lookup } from 'node:dns/promises'
 import { isIP } from 'node:net'
-import type { Transport } from '@coracle/raft-core'
-import {
-  formatAddress,
-  type NetworkTransport,
-  parseAddress,
-  type TransportEvent,
-} from '@coracle/raft-core/transport'
+import { describeEvent, type Transport } from '@coracle/raft-core'
+import { formatAddress, type NetworkTransport, parseAddress } from '@coracle/raft-core/transport'
 import { tcpTransport, type TcpTransportOptions, type TlsMaterial } from '@coracle/transport-tcp'
 import type { Log } from '@coracle/raft-core/log'
 import { HttpClient, serveRequests } from './http.ts'
@@ -70,7 +65,7 @@ export async function socketNetwork(options: SocketOptions, cluster: Cluster): P
         ...(tls === undefined ? {} : { tls }),
         onHttp: serveRequests(endpoint),
         trace: (event) =>
-          cluster.log({ level: 'info', type: event.type, message: describe(event) }),
+          cluster.log({ level: 'info', type: event.type, message: describeEvent(event) }),
       })
       const watching = watch?.(tlsRenewal(transport, client))
       return {
@@ -150,17 +145,4 @@ function explain({ code, message }: NodeJS.ErrnoException): string {
   if (code === undefined) return message
   const isHandshake = /CERT|SSL|TLS|VERIFY|EPROTO|ECONNRESET/.test(code)
   return isHandshake ? `${code}: check that its secret or certificates match` : code
-}
-
-function describe(event: TransportEvent): string {
-  switch (event.type) {
-    case 'peer-connected':
-      return `connected to ${event.address}`
-    case 'peer-unreachable':
-      return `cannot reach ${event.address}: ${event.why}`
-    case 'connection-refused':
-      return `refused a connection from ${event.remote}: ${event.why}`
-    case 'message-refused':
-      return `cannot send a message to ${event.peer}: ${event.why}`
-  }
 }

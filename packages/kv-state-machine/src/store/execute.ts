@@ -1,11 +1,13 @@
 /** Admits and proposes the writes of a store. */
 import { RaftError, type RaftNode, type Waiting } from '@coracle/raft-core'
+import type { Report } from '@coracle/raft-core/internal'
 import { encodeCommand } from '../commands/command-codec.ts'
 import type { CommandInit, OperationInit } from '../commands/inits.ts'
 import type { KvResult } from '../commands/types.ts'
 import type { KvStateMachine } from '../machine/contract.ts'
 import { exceedsQuota, LEASE_COST_BYTES, putCost } from '../maintenance/quota.ts'
 import { KvError } from './kv-error.ts'
+import { quotaWarning } from './quota-warning.ts'
 
 /** Proposes a command and returns its result, or throws if it fails. */
 export type Execute = <Command extends CommandInit>(
@@ -13,24 +15,37 @@ export type Execute = <Command extends CommandInit>(
   options: Waiting,
 ) => Promise<Extract<KvResult, Pick<Command, 'type'>>>
 
-export function createExecute(options: {
-  readonly node: RaftNode<KvResult>
-  readonly stateMachine: KvStateMachine
-  readonly maxPendingWrites: number
-  readonly quotaBackendBytes: number
-}): Execute {
+/** Counts the writes that the store rejects before they reach the node, by reason. */
+export type Rejections = Record<'overload' | 'quota', number>
+
+export function createExecute(
+  options: {
+    readonly node: RaftNode<KvResult>
+    readonly stateMachine: KvStateMachine
+    readonly maxPendingWrites: number
+    readonly quotaBackendBytes: number
+    readonly report: Report
+  },
+  rejections: Rejections,
+): Execute {
   const { node, stateMachine, maxPendingWrites, quotaBackendBytes } = options
+  const warnIfNearlyFull = quotaWarning(options)
   let pending = 0
   let pendingBytes = 0
   return async (command, { signal }) => {
     // A holder must not lose its lease because of its own writes.
     const isRenewal = command.type === 'lease-renew'
     const isUrgent = isRenewal || command.type === 'lease-grant'
-    if (pending >= maxPendingWrites && !isRenewal)
+    if (pending >= maxPendingWrites && !isRenewal) {
+      rejections.overload += 1
       throw new RaftError('PROPOSAL_DROPPED', `${pending} writes are already pending: retry later`)
+    }
     const bytes = quotaBackendBytes === 0 ? 0 : costOf(command)
-    if (bytes > 0 && exceedsQuota(stateMachine, pendingBytes + bytes, quotaBackendBytes))
+    if (bytes > 0) warnIfNearlyFull()
+    if (bytes > 0 && exceedsQuota(stateMachine, pendingBytes + bytes, quotaBackendBytes)) {
+      rejections.quota += 1
       throw new KvError('NO_SPACE')
+    }
     pending += 1
     pendingBytes += bytes
     try {

@@ -5,7 +5,7 @@ import {
   startNode,
   systemEnvironment,
 } from '@coracle/raft-core'
-import { awaitReplay, START_OPTIONS } from '@coracle/raft-core/internal'
+import { awaitReplay, nodeWarnings, START_OPTIONS } from '@coracle/raft-core/internal'
 import {
   checkFunction,
   checkInteger,
@@ -13,11 +13,9 @@ import {
   checkObject,
   checkOptional,
   describeUnknownOption,
-  emitWarning,
   guardCallback,
   omitUndefined,
   warnOfFailure,
-  warnOnRejection,
   warnUnknownOptions,
 } from '@coracle/raft-core/checks'
 import { kvStateMachine } from '../machine/state-machine.ts'
@@ -92,7 +90,7 @@ function isClustered(
 async function startOnNode(options: StartKvStoreOptions): Promise<RunningKvStore> {
   checkOptional(options, { onWarning: 'function' })
   const names = [...START_OPTIONS, ...STORE_OPTIONS]
-  const warn = options.onWarning ? warnOnRejection('onWarning', options.onWarning) : emitWarning
+  const { warn, report } = nodeWarnings(options)
   const known = warnUnknownOptions('startKvStore', options, names, warn)
   const { autoCompaction: _, quotaBackendBytes: __, ...nodeOptions } = known
   const parts = prepare(options)
@@ -120,7 +118,7 @@ async function startOnNode(options: StartKvStoreOptions): Promise<RunningKvStore
     throw error
   }
   warnOfReusedRevisions(node, parts.stateMachine, guardCallback(warn, warnOfFailure('onWarning')))
-  const store = { ...parts, ...timingOf(resolved), node, maxPendingWrites, unloading }
+  const store = { ...parts, ...timingOf(resolved), node, maxPendingWrites, unloading, report }
   return { node, backup: node.backup, ...createStore(store, node) }
 }
 
@@ -146,8 +144,12 @@ async function startOnMember<Member extends KvClusterMember>(
     const { node } = member
     const resolved = await node.reconfigure({})
     const maxPendingWrites = Math.max(1, resolved.maxPendingProposals - MAINTENANCE_PROPOSALS)
-    const store = createStore({ ...parts, ...timingOf(resolved), node, maxPendingWrites }, member)
-    warnOfReusedRevisions(node, parts.stateMachine, emitWarning)
+    const { warn, report } = nodeWarnings({})
+    const store = createStore(
+      { ...parts, ...timingOf(resolved), node, maxPendingWrites, report },
+      member,
+    )
+    warnOfReusedRevisions(node, parts.stateMachine, warn)
     return { node, member, ...store }
   } catch (error) {
     await member[Symbol.asyncDispose]()
@@ -158,7 +160,7 @@ async function startOnMember<Member extends KvClusterMember>(
 /** Validates the store's own options, and prepares the state machine for a node. */
 function prepare(
   options: Omit<MemberOptions<never>, 'cluster'>,
-): Omit<StoreParts, 'node' | 'maxPendingWrites' | keyof ReturnType<typeof timingOf>> {
+): Omit<StoreParts, 'node' | 'maxPendingWrites' | 'report' | keyof ReturnType<typeof timingOf>> {
   const { stateMachine = kvStateMachine() } = options
   const { autoCompaction = DEFAULT_COMPACTION, quotaBackendBytes = 0 } = options
   checkMethods('stateMachine', stateMachine, ['cooperative', 'watchStream', 'followLeases'])

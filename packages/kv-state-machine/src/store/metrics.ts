@@ -1,23 +1,32 @@
 import type { Metric, RaftNode, RunningNode } from '@coracle/raft-core'
 import { metricsFrom, statusMetrics } from '@coracle/raft-core/internal'
 import type { KvStateMachine } from '../machine/contract.ts'
+import type { Rejections } from './execute.ts'
 
 interface Parts {
   /** A node in a worker thread reports only its status. */
   readonly node: RaftNode & Partial<Pick<RunningNode, 'metrics'>>
   readonly stateMachine: KvStateMachine
   readonly quotaBackendBytes: number
+  readonly leaseCount: number
+  readonly rejections: Rejections
 }
 
-export function storeMetrics({ node, stateMachine, quotaBackendBytes }: Parts): readonly Metric[] {
+export function storeMetrics(parts: Parts): readonly Metric[] {
+  const { node, stateMachine, quotaBackendBytes, leaseCount, rejections } = parts
+  const rejected = Object.entries(rejections).map(([reason, value]) => ({
+    labels: { reason },
+    value,
+  }))
   return [
     ...(node.metrics?.() ?? statusMetrics(node.status())),
     ...metricsFrom('coracle_kv', [
       ['size_bytes', 'The size of the keys, values and history.', stateMachine.sizeInUse],
       ['quota_bytes', 'The limit on coracle_kv_size_bytes, or 0.', quotaBackendBytes],
       ['keys', 'Number of keys.', stateMachine.keyCount],
-      ['leases', 'Number of leases.', stateMachine.leases().length],
+      ['leases', 'Number of leases.', leaseCount],
       ['watchers', 'Watches and mirrors on this member.', stateMachine.watchCounts().watchers],
+      ['writes_rejected_total', 'Writes rejected before they were proposed.', rejected],
     ]),
   ]
 }

@@ -1,14 +1,14 @@
 /** Implements the methods of a store on a running node. */
 import type { Environment, RaftNode } from '@coracle/raft-core'
 import { checkInteger } from '@coracle/raft-core/checks'
-import type { UnloadContext } from '@coracle/raft-core/internal'
+import type { Report, UnloadContext } from '@coracle/raft-core/internal'
 import type { KvResult } from '../commands/types.ts'
 import type { KvStateMachine } from '../machine/contract.ts'
 import type { CooperativeKvStateMachine } from '../machine/cooperative-state-machine.ts'
 import { autoCompactor } from '../maintenance/auto-compaction.ts'
 import type { AutoCompaction } from '../maintenance/compaction-policy.ts'
 import { lastWriteRecorder } from '../maintenance/last-write.ts'
-import { leaseDeadlines } from '../maintenance/lease-deadlines.ts'
+import { leaseDeadlines, type LeaseDeadlines } from '../maintenance/lease-deadlines.ts'
 import { leaseExpiry } from '../maintenance/lease-expiry.ts'
 import type { KvKeys, KvPair, RunningKvStore, StartedKvStore } from './contract.ts'
 import { Dependents } from './dependents.ts'
@@ -40,6 +40,7 @@ export interface StoreParts {
   readonly maxPendingWrites: number
   readonly electionTimeoutMs: number
   readonly requestTimeoutMs: number
+  readonly report: Report
   /** Set if a group host may unload the store. */
   readonly unloading?: UnloadContext | undefined
 }
@@ -50,11 +51,13 @@ type WatchOptions = NonNullable<Parameters<StartedKvStore['watch']>[1]>
 /** Starts lease expiry and compaction. Closing the store disposes `owner`, which stops the node. */
 export function createStore(parts: StoreParts, owner: AsyncDisposable): StoreApi {
   const { node, stateMachine, cooperative, environment } = parts
-  const execute = createExecute(parts)
+  const rejections = { overload: 0, quota: 0 }
+  const execute = createExecute(parts, rejections)
   const leases = createLeases(execute, parts)
   const watches = new Watches(stateMachine, environment)
   const dependents = new Dependents()
-  const maintenance = startMaintenance(parts)
+  const deadlines = leaseDeadlines(stateMachine, environment)
+  const maintenance = startMaintenance(parts, deadlines)
 
   const stop = (cause: Error | null): void => {
     const unloaded = parts.unloading?.error ?? null
@@ -72,7 +75,7 @@ export function createStore(parts: StoreParts, owner: AsyncDisposable): StoreApi
   }
   // Any member may have to expire a lease.
   parts.unloading?.users.push(
-    () => calls > 0 || watches.isActive || dependents.isActive || stateMachine.leases().length > 0,
+    () => calls > 0 || watches.isActive || dependents.isActive || deadlines.size > 0,
   )
   const close = async (): Promise<void> => await owner[Symbol.asyncDispose]()
 
@@ -140,7 +143,7 @@ export function createStore(parts: StoreParts, owner: AsyncDisposable): StoreApi
       startMirror({ ...parts, store, watches, dependents }, keys, options),
     lease: (ttlSeconds, options = {}) =>
       grantWithKeepAlive({ ...parts, leases, dependents }, ttlSeconds, options),
-    metrics: () => storeMetrics(parts),
+    metrics: () => storeMetrics({ ...parts, rejections, leaseCount: deadlines.size }),
     leases,
     environment,
     close,
@@ -149,9 +152,8 @@ export function createStore(parts: StoreParts, owner: AsyncDisposable): StoreApi
   return store
 }
 
-function startMaintenance(options: StoreParts): readonly Disposable[] {
-  const { node, stateMachine, environment, autoCompaction } = options
-  const deadlines = leaseDeadlines(stateMachine, environment)
+function startMaintenance(options: StoreParts, deadlines: LeaseDeadlines): readonly Disposable[] {
+  const { node, environment, autoCompaction } = options
   const tasks: Disposable[] = [leaseExpiry(options, deadlines), deadlines]
   if (autoCompaction === false) return tasks
   // Without a quota, a late compaction rejects no write, and is not worth the additional entries.

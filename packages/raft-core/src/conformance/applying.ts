@@ -1,5 +1,6 @@
 import { beginSnapshot } from '../contracts/begin-snapshot.ts'
 import type { DurableStateMachine } from '../contracts/durable-state-machine.ts'
+import { isThenable, RETURNS_PROMISES } from '../contracts/state-machine-mistakes.ts'
 import type { Command, StateMachine } from '../contracts/state-machine.ts'
 import { UnknownCommandError } from '../errors.ts'
 import type { Position } from '../types.ts'
@@ -101,6 +102,11 @@ export function applyTests(test: TestFunction, bench: ApplyBench<Applying>): voi
     checkEqual(together.length, commands.length, 'the number of results')
     const alone = await applyEach(await bench.after(0), commands)
     checkEqual(together, alone, 'the results')
+  })
+
+  test('the results are values, and not promises', async () => {
+    const results = await applyEach(await bench.after(0), commands)
+    check(!results.some(isThenable), RETURNS_PROMISES)
   })
 
   test('results do not depend on how commands are batched', async () => {

@@ -1,6 +1,7 @@
 /** The internal contract between a node and the shared transport that carries its group. */
 import type { RaftError } from '../errors.ts'
 import type { ClusterId, LogIndex, Membership, NodeId, Term } from '../types.ts'
+import type { WarningLimit } from '../warnings.ts'
 
 /** @internal */
 export interface GroupContext {
@@ -11,6 +12,8 @@ export interface GroupContext {
   unloading?: UnloadContext
   /** Set if the group has a host. */
   totals?: MetricTotals
+  /** Shared by the groups of a process. */
+  readonly limitWarning?: WarningLimit
   /** Queues for the right to send a snapshot to `to`. The groups of a process send one at a time. */
   queueTransfer(to: NodeId, request: TransferRequest): TransferSlot
   /** Called once, before the node starts the transport. */

@@ -54,6 +54,7 @@ export interface StateMachine<Result = unknown> {
   /**
    * Applies committed commands in order and returns one result for each, in the same order. The
    * result must not depend on how commands are grouped into calls, and `commands` may be empty.
+   * The results are values, and not promises: an async `apply` must await each command in turn.
    */
   apply(commands: readonly Command[]): readonly Result[] | Promise<readonly Result[]>
 

@@ -165,7 +165,7 @@ export class Host<Group extends HostedGroup> implements HostContext<Group> {
   }
 
   onFailure(message: string): void {
-    this.warn(message)
+    this.shared.limitWarning('failure', message, this.warn)
     this.checkDirectory()
   }
 

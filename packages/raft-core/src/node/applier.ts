@@ -1,3 +1,4 @@
+import { ApplyMonitor } from '../contracts/state-machine-mistakes.ts'
 import type { Command, StateMachine } from '../contracts/state-machine.ts'
 import type { Storage } from '../contracts/storage.ts'
 import type { Environment } from '../environment.ts'
@@ -7,6 +8,7 @@ import type { Raft } from '../protocol/raft.ts'
 import type { Entry, LogIndex, Term } from '../types.ts'
 import type { Warn } from '../warnings.ts'
 import { DURATION, type MetricRecorder } from './metrics/recorder.ts'
+import type { Report } from './node-warnings.ts'
 import type { Proposals } from './proposals.ts'
 import type { StateSnapshots } from './snapshots/state-snapshots.ts'
 
@@ -28,6 +30,7 @@ export class Applier<Result> {
   readonly #warn: Warn
   readonly #environment: Environment
   readonly #recorder: MetricRecorder
+  readonly #monitor: ApplyMonitor
   #busy = false
   /** The index of a stored snapshot that must be restored before anything else is applied. */
   #restoreUpTo: LogIndex | null = null
@@ -46,6 +49,7 @@ export class Applier<Result> {
     readonly stateMachine: Pick<StateMachine<Result>, 'apply'>
     readonly snapshots: Snapshots
     readonly onSnapshotFailure: Warn
+    readonly report: Report
     readonly proposals: Proposals<Result>
     readonly options: Pick<NodeOptions, 'maxApplyBytes'>
     readonly environment: Environment
@@ -60,6 +64,7 @@ export class Applier<Result> {
     this.#environment = parts.environment
     this.#recorder = parts.recorder
     this.#warn = parts.onSnapshotFailure
+    this.#monitor = new ApplyMonitor(parts.stateMachine, parts.report.bind(null, 'state-machine'))
     this.#appliedTerm = parts.raft.termAt(parts.raft.appliedIndex)
     this.#changedIndex = parts.raft.appliedIndex
   }
@@ -227,7 +232,8 @@ export class Applier<Result> {
     startMs: number,
   ): readonly Result[] {
     this.#recorder.observe(DURATION.apply, this.#environment.now() - startMs)
-    return checkResults(commands, results)
+    this.#monitor.applied(checkResults(commands, results))
+    return results
   }
 
   #settle(entries: readonly Entry[], results: readonly Result[]): void {

@@ -36,13 +36,15 @@ import type { Metric } from './metrics/metric.ts'
 import { ProtocolMeter } from './metrics/protocol-meter.ts'
 import { COUNTER, DURATION, MetricRecorder } from './metrics/recorder.ts'
 import { statusMetrics } from './metrics/status-metrics.ts'
+import type { NodeWarnings } from './node-warnings.ts'
 import { Operations } from './operations.ts'
+import { ProgressWarnings } from './progress-warnings.ts'
 import { Proposals } from './proposals.ts'
 import { Reads } from './reads.ts'
 import type { Applied, BackupOptions, ProposeOptions, ReadOptions, Waiting } from './requests.ts'
 import { Snapshots } from './snapshots/snapshots.ts'
 import type { SnapshotInterval, StateAdapter, StateSnapshots } from './snapshots/state-snapshots.ts'
-import { type NodeStatus, statusOf } from './status.ts'
+import { type NodeStatus, statusOf, stoppedStatus } from './status.ts'
 import { Ticker } from './ticker.ts'
 import { Scheduler } from './scheduler.ts'
 import type { SharedBudgets } from './shared-budget.ts'
@@ -53,7 +55,7 @@ import { WriteQueue } from './write-queue.ts'
 const COMMIT_QUERY_ID = 0
 const LOG_READ_BYTES = 1 << 20
 
-export interface RunLoopDependencies<Result> {
+export interface RunLoopDependencies<Result> extends NodeWarnings {
   readonly raft: Raft
   readonly storage: Storage
   readonly transport: Transport
@@ -68,8 +70,6 @@ export interface RunLoopDependencies<Result> {
    */
   readonly newest: { readonly meta: SnapshotMeta | null; readonly interval: SnapshotInterval }
   readonly contacts: readonly Peer[]
-  readonly warn: Warn
-  readonly onSnapshotFailure: Warn
   readonly maySendProposals: ((term: Term) => boolean) | undefined
   readonly budgets: SharedBudgets | undefined
 }
@@ -110,6 +110,7 @@ export class RunLoop<Result> {
   readonly #recorder: MetricRecorder
   readonly #meter: ProtocolMeter
   readonly #conflicts: ConflictWarnings
+  readonly #progress: ProgressWarnings
   /** Decides when the node of a group pauses. Null outside a shared transport. */
   readonly #activity: ActivityListener | null
   /** The commit index that was persisted before this node started. Reads never precede it. */
@@ -130,7 +131,7 @@ export class RunLoop<Result> {
   #backups: Backups | null = null
 
   constructor(parts: RunLoopDependencies<Result>) {
-    const { raft, storage, transport, environment, options, trace } = parts
+    const { raft, storage, transport, environment, options, trace, report } = parts
     this.#raft = raft
     this.#storage = storage
     this.#transport = transport
@@ -143,7 +144,15 @@ export class RunLoop<Result> {
     this.#known = { term: raft.term, leader: raft.leader }
     const lifetime = new Lifetime({
       end: (refusal) => this.#end(refusal),
-      failure: (cause) => trace?.({ type: 'node-failed', node: raft.id, term: raft.term, cause }),
+      failure: (cause) => {
+        // A group host reports the failure itself, and restarts the node.
+        if (transport.raftGroup?.totals === undefined)
+          report(
+            'failure',
+            `node ${raft.id} has stopped (${String(cause)}). Fix the cause, and restart the process. To exit on a failure, await node.stopped`,
+          )
+        trace?.({ type: 'node-failed', node: raft.id, term: raft.term, cause })
+      },
     })
     this.lifetime = lifetime
     const scheduler = new Scheduler(environment, () => this.#iterateSafely())
@@ -169,12 +178,16 @@ export class RunLoop<Result> {
     const shared = { scheduler, ticker, lifetime, writes, applier, snapshots, recorder }
     this.#snapshots = new Snapshots({ ...parts, ...shared })
     this.#watchers = new Watchers(raft)
-    this.#conflicts = new ConflictWarnings(
+    const isGroup = transport.raftGroup !== undefined
+    this.#progress = new ProgressWarnings({
       raft,
-      options,
-      parts.warn,
-      transport.raftGroup !== undefined,
-    )
+      environment,
+      applier,
+      snapshots,
+      report,
+      isGroup,
+    })
+    this.#conflicts = new ConflictWarnings(raft, options, parts.warn, isGroup)
     this.#commitIndexAtStart = raft.applicableIndex
     this.#activity =
       transport.raftGroup?.attach({
@@ -216,6 +229,7 @@ export class RunLoop<Result> {
   #setPaused(isPaused: boolean): void {
     if (this.lifetime.isOver) return
     this.#isPaused = isPaused
+    this.#progress.setPaused(isPaused)
     this.#raft.passIdleTime(this.#environment.now())
     if (!isPaused) return this.#ticker.start()
     this.#ticker.stop()
@@ -303,15 +317,12 @@ export class RunLoop<Result> {
   status(): NodeStatus {
     if (this.#isPaused) this.#raft.passIdleTime(this.#environment.now())
     const status = statusOf(this.#raft, this.#snapshots, this.#applier)
+    if (this.lifetime.isOver) return stoppedStatus(status)
     return this.#isPaused ? { ...status, isPaused: true } : status
   }
 
   metrics(): readonly Metric[] {
-    // The final status of a stopped node looks healthy, and would trigger no alert.
-    const status: NodeStatus = this.lifetime.isOver
-      ? { ...this.status(), role: 'follower', leader: null, peers: [] }
-      : this.status()
-    return [...statusMetrics(status), ...this.#recorder.toMetrics()]
+    return [...statusMetrics(this.status()), ...this.#recorder.toMetrics()]
   }
 
   watch(waiting: Waiting): AsyncIterable<NodeStatus> {
@@ -368,6 +379,7 @@ export class RunLoop<Result> {
 
   #end(refusal: RaftError): void {
     this.#ticker.stop()
+    this.#progress.setPaused(false)
     // Paused followers rely on being told.
     this.#activity?.noteStop()
     this.#scheduler.stop(refusal)
@@ -470,6 +482,7 @@ export class RunLoop<Result> {
     // After a crash, only a cluster id that is known to be committed protects the log.
     this.#raft.saveCommitIndex(CLUSTER_ID_INDEX)
     this.#conflicts.tick()
+    this.#progress.advance(this.#options.tickMs)
     this.#snapshots.tick()
     this.#backups?.tick(this.#snapshots.index)
     const { leader } = this.#raft

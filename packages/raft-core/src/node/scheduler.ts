@@ -111,7 +111,7 @@ export class Scheduler {
         }
       }
       const job: Job = { run, cancel }
-      if (signal?.aborted === true) return abort()
+      if (signal?.aborted === true) return reject(signal.reason)
       const stopListening = onAbort(signal, abort)
       this.#attempts.push(job)
       this.request()

@@ -43,6 +43,8 @@ export interface NodeStatus {
   readonly isRestoring?: true
   /** True while the timers of an idle group are stopped. Any request or failure restarts them. */
   readonly isPaused?: true
+  /** True once the node was closed, was removed or has failed. It then reports no leader and no peers. */
+  readonly isStopped?: true
   /** The latest membership in this node's log, which may not be committed yet (§6). */
   readonly membership: Membership
   /** The index of the log entry that contains `membership`. */
@@ -101,6 +103,15 @@ export function statusOf(
     ...(snapshots.failure === null ? {} : { snapshotFailure: snapshots.failure }),
     ...(isRestoring ? { isRestoring } : {}),
   }
+}
+
+/**
+ * The last status of a stopped node would look healthy, and trigger no alert.
+ *
+ * @internal
+ */
+export function stoppedStatus(last: NodeStatus): NodeStatus {
+  return { ...last, role: 'follower', leader: null, peers: [], isStopped: true }
 }
 
 const copies = new WeakMap<Membership, Membership>()

@@ -9,6 +9,7 @@ import { watchFailure } from '../node/snapshots/snapshot-stream.ts'
 import { isBulkMessage } from '../transport/bulk.ts'
 import type { NodeId, Peer } from '../types.ts'
 import { AbortScope, unlessAborted } from '../waiting.ts'
+import type { WarningLimit } from '../warnings.ts'
 import { type Links, type Listing, type Route, sendHello } from './links.ts'
 import type { Pacer } from './pacer.ts'
 import { Pausing } from './pausing.ts'
@@ -28,6 +29,7 @@ export interface SharedState {
   readonly environment: Environment
   readonly links: Links
   readonly pacer: Pacer
+  readonly limitWarning: WarningLimit
   /** The groups that have started and are not closed. */
   readonly running: Map<string, GroupTransport>
   readonly id: NodeId
@@ -71,6 +73,7 @@ export class GroupTransport implements Transport, Closable {
       this.maxMessageBytes = maxMessageBytes - OVERHEAD_BYTES - nameBytes
     this.raftGroup = {
       name,
+      limitWarning: shared.limitWarning,
       queueTransfer: (to, request) => this.#queueTransfer(to, request),
       attach: (member) => this.#attach(member),
     }

@@ -11,7 +11,7 @@ import { SharedBudget, type SharedBudgets } from '../node/shared-budget.ts'
 import type { NodeOptions } from '../options.ts'
 import { resolveNumbers } from '../transport/options.ts'
 import type { NodeId, Peer } from '../types.ts'
-import { emitWarning, type Warn, warnUnknownOptions } from '../warnings.ts'
+import { emitWarning, type Warn, warningLimit, warnUnknownOptions } from '../warnings.ts'
 import { Dispatcher, type Listener, type StoppedGroup } from './dispatcher.ts'
 import { GroupTransport, type SharedState } from './group-transport.ts'
 import { Links } from './links.ts'
@@ -198,6 +198,7 @@ export function share(
     environment,
     links,
     pacer,
+    limitWarning: warningLimit(environment),
     running,
     isClosing: false,
     start,

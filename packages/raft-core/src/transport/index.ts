@@ -15,8 +15,9 @@ export { isBulkMessage } from './bulk.ts'
 export { explainTlsError, guardHttpHandler } from './callbacks.ts'
 export type { Caller, CallerHandlers } from './caller-verifier.ts'
 export { ConnectionLimit, type InboundSocket } from './connection-limit.ts'
+export { handshakeError, tlsFailure } from './connection-warnings.ts'
 export { type PeerReports, Reconnector } from './reconnector.ts'
-export type { TransportEvent } from './event.ts'
+export type { TransportEvent } from '../trace.ts'
 export { withServerName } from './host-identity.ts'
 export type { NetworkTransport } from './network-transport.ts'
 export {
@@ -27,7 +28,7 @@ export {
   resolveNumbers,
 } from './options.ts'
 export { applyPartialChains } from './partial-chains.ts'
-export { type Listening, placeToCall, type Security } from './places.ts'
+export { listenError, type Listening, placeToCall, type Security } from './places.ts'
 export {
   authorizeCaller,
   checkCallerIdentity,

@@ -1,8 +1,11 @@
 /** The shared options of network transports, with their defaults. */
 import { guardCallback, warnOfFailure } from '../callbacks.ts'
 import { checkObject, checkOptional, checkString } from '../checks.ts'
+import { systemEnvironment } from '../environment.ts'
+import type { TransportEvent } from '../trace.ts'
 import type { NodeId } from '../types.ts'
-import type { TransportEvent } from './event.ts'
+import { emitWarning } from '../warnings.ts'
+import { ConnectionWarnings } from './connection-warnings.ts'
 import { type Listening, type ListeningPlace, placesToListen } from './places.ts'
 
 /**
@@ -26,7 +29,10 @@ export interface NetworkTransportOptions<Tls extends object> {
    * inbound connections. Without this option, `tls` applies to all connections.
    */
   readonly mixed?: { readonly listen: 'plain' | 'tls' }
-  /** Called synchronously with every event. Its first failure becomes a process warning. */
+  /**
+   * Called synchronously with every event. Its first failure becomes a process warning. Without it,
+   * persistent connection problems become process warnings.
+   */
   readonly trace?: (event: TransportEvent) => void
   /**
    * The maximum size of a message, in bytes; larger ones are neither sent nor accepted. Default 64
@@ -63,6 +69,12 @@ export interface ResolvedNetworkOptions<Tls extends object> extends Required<
   /** The current TLS options, or null if TLS is disabled. Updated by `renewTls`. */
   tls: Tls | null
   readonly mixed: { readonly listen: 'plain' | 'tls' } | null
+  /**
+   * Omitted if the application receives the events through `trace`.
+   *
+   * @internal
+   */
+  readonly warnings?: Pick<ConnectionWarnings, keyof ConnectionWarnings>
 }
 
 const NUMBERS = {
@@ -109,7 +121,9 @@ export function resolveNetworkOptions<Tls extends object>(
   const numbers = resolveNumbers(options, NUMBERS)
   if (numbers.maxReconnectMs < numbers.minReconnectMs)
     throw new RangeError('maxReconnectMs must not be less than minReconnectMs')
-  return { id, cluster, listen, tls, mixed, trace, ...numbers }
+  const resolved = { id, cluster, listen, tls, mixed, trace, ...numbers }
+  if (options.trace) return resolved
+  return { ...resolved, warnings: new ConnectionWarnings(id, systemEnvironment(), emitWarning) }
 }
 
 /** Applies defaults to numeric options. Throws a RangeError that names the invalid option. */

@@ -199,6 +199,7 @@ class PeerTransport<Tls extends PeerTls> implements NetworkTransport<Tls> {
     if (this.#stopped.signal.aborted) return
     const members = peers.filter(({ id }) => !untrusted.includes(id))
     this.#callers.setPeers(members)
+    this.#options.warnings?.setPeers(members)
     for (const peer of members) this.#checkAddress(peer)
     const wanted = new Map(peers.map(({ id, address }) => [id, address]))
     wanted.delete(this.#options.id)

@@ -1,6 +1,6 @@
 /** Validates listen addresses and peer addresses, and determines which of them use TLS. */
 import { checkOptional, omitUndefined, warnUnknownOptions, wrongType } from '../checks.ts'
-import { parseAddress, type Place } from './address.ts'
+import { formatPlace, parseAddress, type Place } from './address.ts'
 
 /** An endpoint to listen on. Port 0 selects an ephemeral port, which `address()` reports. */
 export type Listening = Place & {
@@ -54,6 +54,16 @@ function checkPlace(place: Listening): void {
   // Without `host`, the node listens on every interface.
   if (host === undefined)
     warnUnknownOptions('listen', place as Record<string, unknown>, LISTEN_OPTIONS)
+}
+
+/**
+ * Names the endpoint in an error from `listen`, and keeps its code, such as `EADDRINUSE`.
+ *
+ * @internal
+ */
+export function listenError(place: Place, cause: Error & { readonly code?: unknown }): Error {
+  const error = new Error(`cannot listen on ${formatPlace(place)}: ${cause.message}`, { cause })
+  return Object.assign(error, { code: cause.code })
 }
 
 function isSecure({ secure }: Listening, { tls, mixed }: Security): boolean {

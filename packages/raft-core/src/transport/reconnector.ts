@@ -1,9 +1,10 @@
 import { type Environment, runAfter, systemEnvironment } from '../environment.ts'
+import type { TransportEvent } from '../trace.ts'
 import type { NodeId } from '../types.ts'
+import type { ConnectionWarnings } from './connection-warnings.ts'
 import { PeerDownDetector, type Failure, isRefusal } from './peer-down-detector.ts'
 import { AddressRotation } from './address-rotation.ts'
 import { Backoff } from './backoff.ts'
-import type { TransportEvent } from './event.ts'
 
 /** The minimum interval between two reports of lost messages. */
 const LOST_EVERY_MS = 100
@@ -41,6 +42,8 @@ export interface ReconnectorParts extends PeerReports {
     readonly minReconnectMs: number
     readonly maxReconnectMs: number
     readonly trace: (event: TransportEvent) => void
+    /** @internal */
+    readonly warnings?: Pick<ConnectionWarnings, 'connected' | 'failed' | 'droppedMessage'>
   }
   /**
    * Starts a connection attempt. The implementation must report the result by calling `connected`,
@@ -127,6 +130,7 @@ export class Reconnector {
     this.#addresses.succeeded()
     const { peer, options, onUp } = this.#parts
     options.trace({ type: 'peer-connected', peer, address: this.#addresses.current })
+    options.warnings?.connected(peer)
     onUp?.(peer)
   }
 
@@ -181,6 +185,7 @@ export class Reconnector {
   refused(why: string): void {
     const { peer, options } = this.#parts
     if (why !== this.#refused) options.trace({ type: 'message-refused', peer, why })
+    options.warnings?.droppedMessage(peer, why)
     this.#refused = why
     this.lost()
   }
@@ -198,6 +203,8 @@ export class Reconnector {
   #fail(reason: unknown, failure: Failure): void {
     if (this.#isClosed) return
     this.#downDetector.note(failure)
+    const { peer: id, options } = this.#parts
+    options.warnings?.failed({ id, address: this.#addresses.current }, reason)
     const why = this.#addresses.failed(reason instanceof Error ? reason.message : String(reason))
     if (why === null) return this.open()
     const isAbsent = this.#downDetector.endRound()

@@ -17,6 +17,7 @@ import {
 import { DurableListMachine, type StateDisk } from '../support/durable-machine.ts'
 import { text } from '../support/messages.ts'
 import { SyncedListMachine } from '../support/synced-machine.ts'
+import { ListMachine } from '../support/world.ts'
 
 const commands = Array.from({ length: 12 }, (_, at) => text(`command ${at}`))
 
@@ -175,4 +176,13 @@ test.for<Bug<DurableListMachine>>([
 test('the durable state machine suite accepts correct optional members', async () => {
   const overrides = () => ({ attach: attachingOnce(true), needsInitialSnapshot: true })
   await expect(runDurable(/attach|clusterId|needsInitial/, overrides)).resolves.toBeUndefined()
+})
+
+test('the suite detects an apply that returns promises, even without observe', async () => {
+  const create = () =>
+    wrapStateMachine<unknown>(new ListMachine(), { apply: (batch) => batch.map(async () => null) })
+  const running = run(/promises/, (register) =>
+    stateMachineConformance({ test: register, create, commands }),
+  )
+  await expect(running).rejects.toThrow('await each command')
 })

@@ -141,7 +141,13 @@ describe('the log that a leader retains for the receiver of a snapshot', () => {
     }
     const applier = { bytesApplied: 1_000 }
     const options = { snapshotBytes: 50, electionTicks: 3 }
-    const retention = new LogRetention({ raft, applier, options, trace: null } as never)
+    const retention = new LogRetention({
+      report() {},
+      raft,
+      applier,
+      options,
+      trace: null,
+    } as never)
     retention.retainFor('c', { position: { index: 10 }, totalBytes: 100 })
     for (const index of [90, 5]) retention.compactUpTo(index)
     /** Ticks, and returns how far the log is compacted. */

@@ -231,7 +231,8 @@ describe('the receiver of a snapshot', () => {
 
   test('does not warn about a snapshot that ends exactly at its index', async () => {
     const machine = new ListMachine()
-    machine.restore = async () => void (machine.durableIndex = 3)
+    const restore = machine.restore.bind(machine)
+    machine.restore = (chunks) => restore(chunks).then(() => void (machine.durableIndex = 3))
     await using world = await startFollower(machine)
     await offer(world, sends())
     expect([world.at('a').node.status().appliedIndex, world.at('a').warnings]).toEqual([3, []])

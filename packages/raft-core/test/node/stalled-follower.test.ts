@@ -38,6 +38,7 @@ test('the leader limits how much log it keeps for a follower that is receiving a
   await world.tick()
   expect(countRetained(world)).toBe(0)
   expect(eventsOf(world, 'peer-fell-behind')).toMatchObject([{ peer: 'c', limitBytes: 1_000 }])
+  expect(world.at('a').warnings).toEqual([expect.stringContaining('faster than c can catch up')])
   world.at('c').storage.snapshotWrites.open()
   await world.tick(5)
   expect(world.at('c').machine.state).toHaveLength(122)

@@ -1,7 +1,7 @@
 import { describe, expect, test } from 'vitest'
 import type { Environment } from '../../src/environment.ts'
+import type { TransportEvent } from '../../src/trace.ts'
 import { type PeerReports, Reconnector } from '../../src/transport/reconnector.ts'
-import type { TransportEvent } from '../../src/transport/event.ts'
 
 /** Simulated time, which the test advances. */
 class Time implements Environment {

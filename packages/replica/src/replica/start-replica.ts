@@ -32,7 +32,16 @@ export async function startReplica<State extends object, Own>(
   const { settings, cluster } = resolveSettings({ ...options })
   const local = new LocalState(versions, describeRelease(versions, settings), settings)
   const space = loggedDiskSpace(settings.log)
-  const member = await startMember({ ...cluster, stateMachine: local, copyCommands: false, space })
+  const member = await startMember({
+    ...cluster,
+    stateMachine: local,
+    copyCommands: false,
+    space,
+    log(event) {
+      // The replica logs a failure as its own `stopped` event.
+      if (event.type !== 'failed') settings.log(event)
+    },
+  })
   const runtime = new Runtime(member, local, settings, () => space.warnings().length > 0)
   const close = (): Promise<void> => runtime.close()
   const leave = (waiting?: Waiting): Promise<void> => runtime.shutDown(() => member.leave(waiting))

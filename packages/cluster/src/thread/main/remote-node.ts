@@ -7,7 +7,7 @@ import type {
   StartedNode,
   Term,
 } from '@coracle/raft-core'
-import { checkWaiting, Watchers } from '@coracle/raft-core/internal'
+import { checkWaiting, stoppedStatus, Watchers } from '@coracle/raft-core/internal'
 import { checkBytes } from '@coracle/raft-core/checks'
 import { succeeds } from '../../member/context.ts'
 import type { NodeOperation, ToWorker } from '../shared/calls.ts'
@@ -32,6 +32,7 @@ interface Parts<Result> {
 /** Creates a main-thread proxy for the Raft node that runs in the worker thread. */
 export function remoteNode<Result>(parts: Parts<Result>): StartedNode<Result> {
   const { worker, requests, approvals, stalls, machine } = parts
+  let isStopped = false
   const status = (): NodeStatus => {
     const shared = parts.status.read()
     // Commands are applied on the main thread, so the worker's `appliedIndex` can lag behind.
@@ -39,6 +40,8 @@ export function remoteNode<Result>(parts: Parts<Result>): StartedNode<Result> {
     const { appliedIndex, appliedTerm } = machine
     const known =
       appliedIndex > shared.appliedIndex ? { ...shared, appliedIndex, appliedTerm } : shared
+    // A worker that has crashed cannot publish its final status.
+    if (isStopped) return stoppedStatus(known)
     // A stalled worker cannot learn of an election, so its view of the leader expires.
     return stalls.isStalled ? { ...known, role: 'follower', leader: null, peers: [] } : known
   }
@@ -53,6 +56,7 @@ export function remoteNode<Result>(parts: Parts<Result>): StartedNode<Result> {
   worker.serve({ statusChanged })
   stalls.onChange = statusChanged
   const stopped = parts.stopped.finally(() => {
+    isStopped = true
     if (status().removed) watchers.notify()
     watchers.stop()
   })

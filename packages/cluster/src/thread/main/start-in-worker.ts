@@ -42,7 +42,9 @@ export async function startInWorker<Result>(
   const lifetime = new Lifetime(settings.environment)
   const { worker, thread, stopped } = connect(lifetime)
   const streams = lifetime.own(new Streams(worker))
-  const machine = lifetime.own(new StateMachineHost(stateMachine, worker, streams))
+  const warn = (message: string): void =>
+    settings.log({ level: 'warn', type: 'state-machine-mistake', message })
+  const machine = lifetime.own(new StateMachineHost(stateMachine, worker, streams, warn))
   lifetime.own(thread)
   const space = openSpace(options, settings, lifetime)
   const requests = new Requests(settings.node)

@@ -8,7 +8,7 @@ import {
   type Term,
   type Waiting,
 } from '@coracle/raft-core'
-import { checkResults, withEntries } from '@coracle/raft-core/internal'
+import { ApplyMonitor, checkResults, noteRestored, withEntries } from '@coracle/raft-core/internal'
 import type { MainCalls, ToWorker } from '../shared/calls.ts'
 import type { Streams } from '../shared/streams.ts'
 
@@ -25,6 +25,7 @@ export class StateMachineHost<Result> implements AsyncDisposable {
   hasApplyFailed = false
   readonly #worker: ToWorker
   readonly #streams: Streams
+  readonly #monitor: ApplyMonitor
   readonly #running = new Set<Promise<unknown>>()
   /**
    * The command results of the last two batches. Two are enough, because the node resolves a
@@ -36,7 +37,9 @@ export class StateMachineHost<Result> implements AsyncDisposable {
     machine: StateMachine<Result> | DurableStateMachine<Result>,
     worker: ToWorker,
     streams: Streams,
+    warn: (message: string) => void,
   ) {
+    this.#monitor = new ApplyMonitor(machine, warn)
     this.#worker = worker
     this.#streams = streams
     worker.serve({ apply: (commands) => this.#track(this.#apply(machine, commands)) })
@@ -48,6 +51,7 @@ export class StateMachineHost<Result> implements AsyncDisposable {
           this.#track(Promise.resolve(machine.saveSyncPoint?.(syncPoint))),
         restore: async (stream) => {
           await this.#track(machine.restore(streams.open(stream)))
+          noteRestored(machine)
           return machine.durableIndex ?? 0
         },
       })
@@ -84,7 +88,7 @@ export class StateMachineHost<Result> implements AsyncDisposable {
       // The application receives this object, and not the copy that the worker's node annotates.
       throw withEntries(error, commands)
     }
-    checkResults(commands, results)
+    this.#monitor.applied(checkResults(commands, results))
     const batch = new Map(commands.map(({ index }, at) => [index, results[at] as Result]))
     this.#results = [batch, ...this.#results.slice(0, 1)]
     this.appliedIndex = commands.at(-1)?.index ?? this.appliedIndex

@@ -2,6 +2,7 @@ import type { NodeOptions } from '../../options.ts'
 import type { Raft } from '../../protocol/raft.ts'
 import type { Trace } from '../../trace.ts'
 import type { LogIndex, NodeId } from '../../types.ts'
+import type { Report } from '../node-warnings.ts'
 import type { WriteQueue } from '../write-queue.ts'
 
 /**
@@ -29,6 +30,7 @@ interface Dependencies {
   readonly applier: { readonly bytesApplied: number }
   readonly options: Pick<NodeOptions, 'snapshotBytes' | 'electionTicks'>
   readonly trace: Trace | null
+  readonly report: Report
 }
 
 /**
@@ -47,6 +49,8 @@ interface Dependencies {
 export class LogRetention {
   readonly #parts: Dependencies
   readonly #followers = new Map<NodeId, { readonly transfer: Transfer; round: Round }>()
+  /** The followers that were reported as too slow, and have not completed a round of entries since. */
+  #tooSlow: readonly NodeId[] = []
   /**
    * The target index for log compaction. Compaction is deferred while a follower still needs the
    * entries.
@@ -89,13 +93,25 @@ export class LogRetention {
     round.ticks += 1
     if (matchIndex >= round.target) {
       follower.round = this.#startRound(raft.lastIndex)
+      if (round.target > transfer.position.index)
+        this.#tooSlow = this.#tooSlow.filter((other) => other !== id)
       const isFast = round.target > transfer.position.index && round.ticks < options.electionTicks
       return !isFast && matchIndex < raft.lastIndex
     }
     const limitBytes = GROWTH_PER_ROUND * Math.max(transfer.totalBytes, options.snapshotBytes)
     if (applier.bytesApplied - round.bytesAtStart <= limitBytes) return true
     trace?.({ type: 'peer-fell-behind', node: raft.id, term: raft.term, peer: id, limitBytes })
+    if (!this.#tooSlow.includes(id)) this.#reportTooSlow(id)
     return false
+  }
+
+  #reportTooSlow(id: NodeId): void {
+    const { raft, report } = this.#parts
+    this.#tooSlow = [...this.#tooSlow, id]
+    report(
+      'replication',
+      `the log of node ${raft.id} grows faster than ${id} can catch up. Check that member's disk and connection, or reduce the write rate`,
+    )
   }
 
   #compact(): void {

@@ -6,8 +6,10 @@ import type { NodeOptions } from '../../options.ts'
 import type { PeerStatus, Raft } from '../../protocol/raft.ts'
 import type { Trace } from '../../trace.ts'
 import type { NodeId, Position } from '../../types.ts'
+import { quote } from '../../warnings.ts'
 import type { Lifetime } from '../lifetime.ts'
 import { COUNTER, type MetricRecorder } from '../metrics/recorder.ts'
+import type { Report } from '../node-warnings.ts'
 import type { SnapshotProgress } from '../status.ts'
 import type { Ticker } from '../ticker.ts'
 import type { Scheduler } from '../scheduler.ts'
@@ -46,6 +48,9 @@ interface Sending extends Counter {
 /** Time allowed for a follower to connect and accept a snapshot, in election timeouts. */
 const OFFER_TIMEOUTS = 2
 
+/** A restarting follower causes fewer consecutive failures than this. */
+const REPORTED_FAILURES = 10
+
 const REPLACED = 'the announced snapshot was replaced by a newer one'
 const ENDED = 'the transfer ended while the snapshot was being opened'
 
@@ -63,6 +68,7 @@ interface Dependencies {
   readonly lifetime: Pick<Lifetime, 'signal' | 'spawn'>
   readonly recorder: MetricRecorder
   readonly trace: Trace | null
+  readonly report: Report
 }
 
 /**
@@ -255,6 +261,12 @@ export class SnapshotSender {
     backoff.noteFailure(ticker.now, { isStall: controller.signal.aborted, requestedTicks })
     this.#backoffs.set(peer, backoff)
     trace?.({ type: 'snapshot-send-failed', node: raft.id, term: raft.term, peer, cause })
+    // A follower that requests a delay reports the problem itself.
+    if (backoff.failures === REPORTED_FAILURES && requestedTicks === 0)
+      this.#parts.report(
+        'replication',
+        `node ${raft.id} keeps failing to send a snapshot to ${peer} (${quote(cause)}), so that member cannot catch up. Check its disk and its connection`,
+      )
   }
 
   /**

@@ -9,6 +9,7 @@ import type { LogIndex, NodeId, SnapshotMeta } from '../../types.ts'
 import type { Warn } from '../../warnings.ts'
 import type { Lifetime } from '../lifetime.ts'
 import type { MetricRecorder } from '../metrics/recorder.ts'
+import type { Report } from '../node-warnings.ts'
 import type { Waiting } from '../requests.ts'
 import type { SnapshotProgress } from '../status.ts'
 import type { Ticker } from '../ticker.ts'
@@ -42,6 +43,7 @@ export class Snapshots {
     readonly options: NodeOptions
     readonly trace: Trace | null
     readonly onSnapshotFailure: Warn
+    readonly report: Report
     readonly scheduler: Scheduler
     readonly ticker: Ticker
     readonly lifetime: Lifetime

@@ -11,6 +11,7 @@ import type { Raft } from '../../protocol/raft.ts'
 import { type LogIndex, type NodeId, ORIGIN, type SnapshotMeta } from '../../types.ts'
 import type { Warn } from '../../warnings.ts'
 import type { Lifetime } from '../lifetime.ts'
+import type { Report } from '../node-warnings.ts'
 import type { Scheduler } from '../scheduler.ts'
 import type { StateReader } from './state-reader.ts'
 
@@ -55,6 +56,7 @@ export interface AdapterContext {
   readonly scheduler: Scheduler
   readonly environment: Environment
   readonly onSnapshotFailure: Warn
+  readonly report: Report
 }
 
 export function indexOf(snapshot: SnapshotMeta | null): LogIndex {

@@ -29,6 +29,11 @@ export class TransferBackoff {
     return factor * STALL_TIMEOUTS * this.#options.electionTicks
   }
 
+  /** The number of consecutive attempts that failed without progress. */
+  get failures(): number {
+    return this.#failures
+  }
+
   /** Resets the backoff if the previous transfer attempt made progress. */
   noteResumed(bytes: number): void {
     if (bytes > this.#resumedAtBytes) this.#failures = 0

@@ -1,0 +1,150 @@
+import { describe, expect, test } from 'vitest'
+import type { StateMachine } from '../../src/index.ts'
+import { text, voters } from '../support/messages.ts'
+import { ListMachine, watchOutcome, World } from '../support/world.ts'
+
+/** A minute is 12 ticks. */
+const SLOW_TICKS = { tickMs: 5_000 }
+const once = (pattern: RegExp): unknown[] => [expect.stringMatching(pattern)]
+
+function machineWith(overrides: Partial<StateMachine>): ListMachine {
+  return Object.assign(new ListMachine(), overrides)
+}
+
+async function write(world: World): Promise<void> {
+  watchOutcome(world.at('a').node.propose(text('x')))
+  await world.settle()
+}
+
+async function takeSnapshot(world: World): Promise<void> {
+  await write(world)
+  await Promise.all([world.at('a').node.snapshot(), world.settle()])
+}
+
+test.each(['disk', 'apply'])(
+  'a failure of %s is reported once, and ends the leadership',
+  async (part) => {
+    await using world = await World.of(['a', 'b', 'c'])
+    const { node, storage, machine, warnings } = world.at('a')
+    const failing = part === 'disk' ? storage.appends : machine
+    failing.failure = new Error('broken')
+    await write(world)
+    await node.close()
+    expect(warnings).toEqual(once(/node a has stopped .*broken.*restart/))
+    expect(node.status()).toMatchObject({
+      role: 'follower',
+      leader: null,
+      peers: [],
+      isStopped: true,
+    })
+  },
+)
+
+test('a late start, elections and restarts cause no warning', async () => {
+  await using world = new World()
+  const warnings: string[] = []
+  const options = {
+    ...SLOW_TICKS,
+    membership: voters('a', 'b', 'c'),
+    onWarning: (message: string) => warnings.push(message),
+  }
+  await world.start('a', options)
+  await world.tick(24)
+  for (const id of 'bc') await world.start(id, options)
+  for (const id of 'abc') {
+    await world.elect(id)
+    await write(world)
+    await world.restart(id, options)
+    await world.tick(25)
+  }
+  expect(warnings).toEqual([])
+})
+
+test.each([
+  ['disk', /write to its storage/],
+  ['apply', /apply method/],
+])('each hang of %s is reported once', async (part, pattern) => {
+  await using world = await World.of(['a', 'b', 'c'], SLOW_TICKS)
+  const { storage, machine, warnings } = world.at('c')
+  machine.isAsync = true
+  const gate = part === 'disk' ? storage.appends : machine.applies
+  for (const ticks of [15, 50, 50]) {
+    gate.isShut = true
+    await write(world)
+    await world.tick(ticks)
+    gate.open()
+    await world.tick(2)
+    expect(warnings.splice(0)).toEqual(ticks === 15 ? [] : once(pattern))
+  }
+})
+
+test('a long time without a leader is reported once', async () => {
+  await using world = await World.of(['a', 'b', 'c'], SLOW_TICKS)
+  world.isolate('c')
+  await world.tick(150)
+  expect(world.at('c').warnings).toEqual(once(/no leader for 5 minutes/))
+})
+
+test('snapshot transfers that keep failing are reported once', async () => {
+  await using world = await World.of(['a', 'b', 'c'], { keepEntries: 0, electionTicks: 3 })
+  world.isolate('c')
+  await takeSnapshot(world)
+  world.abandons = () => 'opened'
+  world.heal()
+  await world.tick(400)
+  expect(world.at('a').warnings).toEqual(once(/send a snapshot to c .*the stream broke/))
+})
+
+describe('mistakes in a state machine', () => {
+  test('promises among the results are reported once, and still reach the caller', async () => {
+    const stateMachine = machineWith({
+      apply: (commands) => commands.map(async () => 'late'),
+    })
+    await using world = await World.of(['a'], { stateMachine })
+    await write(world)
+    const [{ result }] = await Promise.all([world.at('a').node.propose(text('x')), world.settle()])
+    await expect(result).resolves.toBe('late')
+    expect(world.at('a').warnings).toEqual(once(/promises/))
+  })
+
+  async function warningsAfterReuse(
+    stateMachine: StateMachine<string>,
+    prepare = write,
+  ): Promise<string[]> {
+    await using world = await World.of(['a'], { stateMachine })
+    await prepare(world)
+    const { warnings } = await world.restart('a', { stateMachine })
+    await world.elect('a')
+    await write(world)
+    return warnings
+  }
+
+  test('a reused instance is reported once', async () => {
+    expect(await warningsAfterReuse(new ListMachine())).toEqual(once(/applied twice/))
+  })
+
+  test('an instance may be reused if a snapshot replaces its state', async () => {
+    expect(await warningsAfterReuse(new ListMachine(), takeSnapshot)).toEqual([])
+  })
+
+  test('an instance may be reused if it reports its durableIndex', async () => {
+    const machine = new ListMachine()
+    Object.defineProperty(machine, 'durableIndex', { get: () => machine.applied.at(-1) ?? 0 })
+    expect(await warningsAfterReuse(machine)).toEqual([])
+  })
+
+  test('a stateless instance may be reused, and need not read its snapshot', async () => {
+    const machine = machineWith({
+      apply: (commands) => commands.map(() => ''),
+      async *snapshot() {},
+      async restore() {},
+    })
+    for (const prepare of [write, takeSnapshot])
+      expect(await warningsAfterReuse(machine, prepare)).toEqual([])
+  })
+
+  test('a restore that ignores the data is reported', async () => {
+    const machine = machineWith({ async restore() {} })
+    expect(await warningsAfterReuse(machine, takeSnapshot)).toEqual(once(/restore read nothing/))
+  })
+})

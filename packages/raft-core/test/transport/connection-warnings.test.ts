@@ -1,0 +1,58 @@
+import { expect, test } from 'vitest'
+import { describeEvent } from '../../src/index.ts'
+import { ConnectionWarnings, handshakeError } from '../../src/transport/connection-warnings.ts'
+
+const PEER = { id: 'b', address: 'b:1' }
+const REFUSED = Object.assign(new Error('refused by certificate-host'), { code: 'ECONNREFUSED' })
+const REJECTED = handshakeError('wrong\ncluster')
+
+function setUp() {
+  let nowMs = 0
+  const messages: string[] = []
+  const warnings = new ConnectionWarnings('a', { now: () => nowMs }, (text) => messages.push(text))
+  warnings.setPeers([PEER])
+  /** Runs an action once a second, and returns the new warnings. */
+  function repeat(seconds: number, action: () => void): string[] {
+    for (let at = 0; at < seconds; at++, nowMs += 1_000) action()
+    return messages.splice(0)
+  }
+  return { warnings, repeat }
+}
+
+test.each([
+  ['is down', REFUSED, 300, '5 minutes'],
+  ['rejects the handshake', REJECTED, 6, '"wrong\\ncluster"'],
+])('a peer that %s is reported once per lasting outage', (_, error, quietSeconds, text) => {
+  const { warnings, repeat } = setUp()
+  const fail = () => warnings.failed(PEER, error)
+  for (let outage = 0; outage < 2; outage++) {
+    expect(repeat(quietSeconds, fail)).toEqual([])
+    warnings.setPeers([PEER])
+    expect(repeat(1, fail)).toEqual([expect.stringContaining(text)])
+    expect(repeat(1_000, fail)).toEqual([])
+    warnings.connected(PEER.id)
+  }
+})
+
+test('unknown callers cause at most one warning', () => {
+  const { warnings, repeat } = setUp()
+  expect(repeat(500, () => warnings.failed({ id: 'x', address: 'x:1' }, REJECTED))).toEqual([])
+  expect(repeat(500, () => warnings.rejectedCaller('x:1', { code: 'ECONNRESET' }))).toEqual([])
+  expect(repeat(500, () => warnings.rejectedCaller('x:1', REJECTED))).toHaveLength(1)
+})
+
+test('a mistake that affects both directions is not also reported for the caller', () => {
+  const { warnings, repeat } = setUp()
+  warnings.failed(PEER, REJECTED)
+  expect(repeat(500, () => warnings.rejectedCaller('b:2', REJECTED))).toEqual([])
+})
+
+test('dropped messages are reported once', () => {
+  const { warnings, repeat } = setUp()
+  expect(repeat(5, () => warnings.droppedMessage('b', 'too large'))).toHaveLength(1)
+})
+
+test('describeEvent describes the events of a transport', () => {
+  const event = { type: 'peer-unreachable', peer: 'b', address: 'b:1', why: 'timeout' } as const
+  expect(describeEvent(event)).toBe('cannot reach b:1: timeout')
+})
