@@ -36,6 +36,7 @@ export const BEGIN_COMMAND = 'PRAGMA writable_schema = RESET; BEGIN'
 const SQL_ERROR_CODES = [1, 4, 6, 18, 19, 20, 23, 25]
 /** A client can cause this one on every member, by misusing a full-text index. */
 const CORRUPT_VTAB = 267
+const BUSY = 5
 const PAGES_PER_STEP = 2_000
 
 export class SqliteStateMachine<
@@ -109,6 +110,7 @@ export class SqliteStateMachine<
     setPageSize(this.#db, await readPageSize(received))
     const source = openDatabase(received, { isSnapshot: true })
     await backup(source, this.path, { rate: PAGES_PER_STEP }).finally(() => source.close())
+    releaseLock(this.#db)
     // A connection cannot change its text encoding, which may differ in the snapshot.
     this.#db.close()
     this.#db = openDatabase(this.path)
@@ -184,7 +186,7 @@ async function readPageSize(path: string): Promise<number> {
   return size === 1 ? 65_536 : size
 }
 
-/** In WAL mode, a backup needs equal page sizes. They differ only before the first restore. */
+/** In WAL mode, a backup needs equal page sizes. Fails if another connection is open. */
 function setPageSize(db: Database, bytes: number): void {
   if (db.prepare('PRAGMA page_size').get().page_size === bytes) return
   db.exec(`
@@ -193,6 +195,19 @@ function setPageSize(db: Database, bytes: number): void {
     VACUUM;
     PRAGMA journal_mode = WAL;
   `)
+}
+
+/**
+ * In WAL mode, a closed connection keeps its lock until its statements are garbage collected, which
+ * would block `setPageSize` in the next restore.
+ */
+function releaseLock(db: Database): void {
+  try {
+    db.exec('PRAGMA journal_mode = DELETE')
+  } catch (error) {
+    // Another connection, such as an operator's, must not fail a restore that is complete.
+    if ((error as { errcode?: number }).errcode !== BUSY) throw error
+  }
 }
 
 /** Returns a function that checks whether the connection's cached schema is still that of the file. */

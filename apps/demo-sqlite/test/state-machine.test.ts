@@ -324,6 +324,22 @@ test.each(['page_size = 65536', 'encoding = utf16', 'auto_vacuum = FULL'])(
   },
 )
 
+test('each restore can have another page size and encoding', async () => {
+  const machine = new Machine()
+  for (const [bytes, encoding] of [
+    [1024, 'utf8'],
+    [8192, 'utf16'],
+    [4096, 'utf8'],
+  ]) {
+    const path = join(directory, `pages-${bytes}.db`)
+    using db = new DatabaseSync(path)
+    db.exec(`PRAGMA page_size = ${bytes}; PRAGMA encoding = ${encoding}`)
+    db.exec(`CREATE TABLE t AS SELECT ${bytes} AS n`)
+    await machine.restore(existingDatabase(path, directory).snapshot())
+    expect(machine.app.query({ sql: 'SELECT n FROM t' })).toEqual([{ n: bytes }])
+  }
+})
+
 test("a sync flushes the drive's cache on macOS", () => {
   using machine = new SqliteStateMachine(`${newPath()}-sync`, (db) => ({
     execute: () => db.prepare('PRAGMA fullfsync').get(),
