@@ -16,18 +16,18 @@ import { restoreKvStore, startKvStore } from '@coracle/kv-state-machine'
 import { formatMetrics } from '@coracle/raft-core'
 
 const config = JSON.parse(process.argv[2] ?? '') as MemberConfig & {
-  readonly restoreFrom?: string
-  readonly isRestored?: boolean
+  readonly restore?: { readonly path: string; readonly timeMs: number }
 }
 const { id, peers } = config
 const listen = { host: HOST, port: config.raftPort }
-const isInitialMember = !config.isRestored && peers.some((peer) => peer.id === id)
+const isInitialMember = peers.some((peer) => peer.id === id)
 
-// One member restores the backup as a new cluster. The others start empty, and are added to it.
-if (config.restoreFrom !== undefined) {
+// Every member restores the same backup with the same time, and then starts as usual.
+if (config.restore !== undefined) {
+  const { path, timeMs } = config.restore
   await using empty = STORAGES[config.storage](config.directory)
-  const address = `${listen.host}:${listen.port}`
-  await restoreKvStore(empty, createReadStream(config.restoreFrom), { id, address })
+  const options = { id, membership: peers, restoredAt: new Date(timeMs) }
+  await restoreKvStore(empty, createReadStream(path), options)
 }
 
 // These resources are closed in reverse order at the end of the program.
