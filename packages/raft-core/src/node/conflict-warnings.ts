@@ -67,7 +67,8 @@ function describeForeign(id: NodeId, other: string, isMember: boolean): string {
   return isMember
     ? `node ${id} rejects its member ${other}, which belongs to another cluster. Both keep their ` +
         'own data. Check the addresses. If they are correct, decide which cluster has the data to ' +
-        'keep, and add the other nodes to it with addMember, with empty storage and new ids'
+        'keep, and add the other nodes to it with addMember, with empty storage and new ids. ' +
+        'Restored members need the same backup, membership and restoredAt'
     : `node ${id} rejects ${other}, which lists it as a member but belongs to another cluster or is ` +
         `bootstrapping one. If ${other} should join this cluster, call addMember on the leader; ` +
         'its storage must not have data from another cluster'

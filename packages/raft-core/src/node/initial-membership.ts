@@ -56,7 +56,7 @@ export function findMembershipMistake(options: Configuration, stored: Stored): s
     `node ${id} ignores the membership option (${formatPeers(peers)}), because it applies only to ` +
     `the first start. The stored membership is ${formatPeers(current.peers)}. ` +
     (hasMoved
-      ? 'It tries the listed addresses if the stored ones fail, but does not store them. To store new addresses, set address and contacts on each node. '
+      ? 'It tries the listed addresses, but does not store them. To store new addresses, set address and contacts on each node. '
       : '') +
     'To add or remove members, call addMember or changeMembership on the leader'
   )

@@ -2,7 +2,7 @@ import type { InstallSnapshot } from '../messages.ts'
 import { type LogIndex, type NodeId, ORIGIN, type SnapshotMeta } from '../types.ts'
 import { sendAppendReply } from './append-entries.ts'
 import { isActive } from './check-quorum.ts'
-import { ownCluster, isForeign } from './cluster-id.ts'
+import { isForeign, learnClusterId, ownCluster } from './cluster-id.ts'
 import { commitUpTo } from './commit.ts'
 import { bindToSnapshot, hasOtherInitialVoters, ownInitialVoters } from './initial-voters.ts'
 import { resetLog } from './log-changes.ts'
@@ -93,6 +93,8 @@ export function installSnapshot(raft: RaftState, message: InstallSnapshot): bool
   const needed = position.index > raft.commitIndex
   const restore = needed && !raft.log.matches(position)
   if (restore) {
+    // During the transfer, an empty node may have followed the leader of another restore.
+    learnClusterId(raft, message)
     resetLog(raft, position)
     raft.memberships.reset(membershipIndex, membership)
     bindToSnapshot(raft, message)

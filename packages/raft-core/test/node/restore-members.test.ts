@@ -3,7 +3,7 @@ import { type RestoreMemberOptions, restoreNode, systemEnvironment } from '../..
 import { encodeBackup } from '../../src/node/backup/backup-format.ts'
 import { bytesOf, streamOf } from '../support/backups.ts'
 import { Disk } from '../support/disk.ts'
-import { text } from '../support/messages.ts'
+import { heartbeat, text } from '../support/messages.ts'
 import { TestStorage, watchOutcome, World } from '../support/world.ts'
 
 const peer = (id: string) => ({ id, address: `at-${id}` })
@@ -86,6 +86,23 @@ test('empty members receive the backup from a restored member', async () => {
   for (const id of 'bc') await world.start(id, { membership })
   await world.tick(60)
   for (const id of 'bc') expect(world.at(id).machine.state).toEqual(['kept'])
+})
+
+test('an empty member joins the cluster of its snapshot, even if another leader contacts it', async () => {
+  await using world = new World()
+  const a = await world.start('a', {}, await restore('a'))
+  const { storage, node } = await world.start('c', { membership })
+  storage.snapshotWrites.isShut = true
+  await world.elect('a')
+  await world.tick(3)
+  await world.deliver({
+    ...heartbeat({ from: 'b', term: node.status().term + 1 }),
+    to: 'c',
+    clusterId: 7,
+  })
+  storage.snapshotWrites.open()
+  await world.settle()
+  expect(storage.disk.load().owner?.cluster).toBe(a.storage.disk.load().owner?.cluster)
 })
 
 test('the cluster id depends on neither the release, the chunks nor the order of the members', async () => {
