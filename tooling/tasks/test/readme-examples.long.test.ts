@@ -112,13 +112,52 @@ test('the root README example compiles and can run twice on the same data direct
     })
 })
 
+test('the root README example runs on three restored directories', async () => {
+  const page = readPage('README.md')
+  const ports = await freePorts(3)
+  const program = findBlocks(page, ['ts'])[0]!.replaceAll(/710\d/g, () => `${ports.pop()}`)
+  // Each module is the entire program, with some code before its shutdown.
+  const moduleWith = (name: string, code: string): string =>
+    `// ${name}.mts\n${program.replace('for (const { layers }', `${code}\n$&`)}`
+  const modules = [
+    moduleWith(
+      'original',
+      `import { buffer } from 'node:stream/consumers'
+      await a.kv.put('old', 'kept')
+      export const backup = await buffer(a.kv.backup())
+      export { membership }`,
+    ),
+    moduleWith('restored', "console.log((await c.kv.get('old'))?.text)"),
+  ]
+  const code = `
+    import { rm } from 'node:fs/promises'
+    import { restoreKvStore } from '@coracle/kv-state-machine'
+    import { levelStorage } from '@coracle/storage-level'
+    import { backup, membership } from './original.mjs'
+
+    await rm('data', { recursive: true })
+    const restoredAt = new Date()
+    for (const { id } of membership) {
+      const storage = levelStorage({ location: 'data/' + id })
+      await restoreKvStore(storage, backup, { id, membership, restoredAt })
+      await storage.close()
+    }
+    await import('./restored.mjs')`
+  const output = await runExample({ code, installed: installedBy(page), modules })
+  expect(output).toBe('hello\nhello\nkept\n')
+})
+
 const REPLICAS = 'apps/docs/start/replica.md'
 /** This page is skipped here because service-pages.long.test.ts tests it. */
 const SERVICE = 'apps/docs/start/service.md'
 const guides = ['apps/docs/start', 'apps/docs/build']
   .flatMap((part) => readdirSync(join(root, part)).map((name) => `${part}/${name}`))
   .filter((page) => page !== REPLICAS && page !== SERVICE)
-  .concat('apps/docs/operate/groups.md', 'apps/docs/operate/group-recovery.md')
+  .concat(
+    ['groups', 'group-recovery', 'membership', 'node-recovery'].map(
+      (name) => `apps/docs/operate/${name}.md`,
+    ),
+  )
 
 test.each(guides.flatMap(examplesOf))(
   'code example number %$ (from $page) prints the documented output',
