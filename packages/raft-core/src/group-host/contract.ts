@@ -194,8 +194,8 @@ export interface GroupHost<Group extends HostedGroup> extends AsyncDisposable, C
 
   /**
    * Returns a group, and starts it immediately if it is unloaded or waiting to start. Resolves with undefined if this
-   * process has no replica. Rejects with `UNAVAILABLE` while the group has failed. Call this method for
-   * each request, because a restarted or reloaded group is a new object.
+   * process has no replica. Rejects with `UNAVAILABLE` while the group has failed or is rebuilt. Call this
+   * method for each request, because a restarted or reloaded group is a new object.
    */
   get(name: string, options?: Waiting): Promise<Group | undefined>
 
@@ -238,7 +238,7 @@ export interface GroupHost<Group extends HostedGroup> extends AsyncDisposable, C
    */
   restore(
     name: string,
-    backup: AsyncIterable<Uint8Array>,
+    backup: AsyncIterable<Uint8Array> | Uint8Array,
     options?: RestoreGroupOptions,
   ): Promise<Group>
 

@@ -614,7 +614,9 @@ describe('the leader of a move', () => {
     const reply = await b.requests.call('a', 'move', ['room', { id: 1, to: 'b' }])
     expect((await a.get('room'))!.node.status().membership.learners).toEqual(learners)
     const code = b.report === null ? 'UNAVAILABLE' : 'MEMBERSHIP_CHANGE_REFUSED'
-    expect(reply).toEqual(learners.length > 0 ? 'pending' : errorWith(code))
+    expect(reply).toEqual(
+      learners.length > 0 ? 'pending' : { ...errorWith(code), isObsolete: false },
+    )
   })
 
   test.each<[string, (own: View) => Report, string[]]>([
@@ -662,9 +664,10 @@ describe('the leader of a move', () => {
     expect([await set(1, 'ab'), await set(2, 'ba')]).toEqual(['pending', 'pending'])
     await b.requests.call('a', 'move', ['room', { id: 3, from: 'c' }])
     expect([await set(1, 'ab'), await set(4, 'a')]).toEqual(['pending', 'done'])
-    expect(await set(1, 'ab')).toEqual(
-      errorWith('MEMBERSHIP_CHANGE_REFUSED', 'cancelled by a later one'),
-    )
+    expect(await set(1, 'ab')).toEqual({
+      ...errorWith('MEMBERSHIP_CHANGE_REFUSED', 'cancelled by a later one'),
+      isObsolete: true,
+    })
   })
 })
 

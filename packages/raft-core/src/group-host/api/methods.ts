@@ -32,8 +32,13 @@ export function methodsOf<Group extends HostedGroup>(host: Host<Group>): Running
   const { id, replicas, moves, unloading } = host
 
   async function get(operation: Operation<Group>): Promise<Group | undefined> {
-    if (!replicas.has(operation.name)) return undefined
-    return await load(host, operation, async () => await replicas.get(operation.name)?.get())
+    const { name } = operation
+    const group = replicas.has(name)
+      ? await load(host, operation, async () => await replicas.get(name)?.get())
+      : undefined
+    if (group === undefined && (await replicas.awaitsReplacement(name)))
+      throw new RaftError('UNAVAILABLE', 'this replica is being replaced after a rollback: retry')
+    return group
   }
 
   return {

@@ -74,8 +74,10 @@ function findIncomplete<Group extends HostedGroup>(
   }
   const hasLostMember = ({ identity }: GroupRecord): boolean =>
     identity !== undefined && membersOf(identity).some(isLost)
-  const lacksLeader = ({ identity, needsLeader }: UnloadedRecord): boolean =>
-    needsLeader === true || !isQuorum(identity, (voter) => !isLost(voter))
+  const lacksQuorum = ({ identity }: GroupRecord): boolean =>
+    identity !== undefined && !isQuorum(identity, (voter) => !isLost(voter))
+  const lacksLeader = (record: UnloadedRecord): boolean =>
+    record.needsLeader === true || lacksQuorum(record)
 
   let starting = 0
   const leaderless = [...unloaded.namesWith(lacksLeader)]
@@ -83,7 +85,8 @@ function findIncomplete<Group extends HostedGroup>(
   for (const name of outdated.keys())
     if (unloaded.peek(name) !== undefined || !shared.pacer.isSettled(name)) degraded.push(name)
   const routineSinceMs = Math.max(shared.environment.now() - LOAD_MS, positions.comparedAtMs)
-  for (const { name, record, member, failure, isStopped, transitionAtMs } of replicas.values()) {
+  for (const replica of replicas.values()) {
+    const { name, record, member, failure, isStopped, transitionAtMs, wasLeaderless } = replica
     if (record.state !== 'live') continue
     if (member?.raft.membership.peers.some(({ id }) => isLost(id)) ?? hasLostMember(record))
       degraded.push(name)
@@ -94,7 +97,8 @@ function findIncomplete<Group extends HostedGroup>(
       if (member === null) starting += Number(failure === null && !isStopped)
       else if (member.raft.leader === null) leaderless.push(name)
       else if (member.lacksFollower()) degraded.push(name)
-    }
+    } else if ((member?.raft.leader ?? null) === null && (wasLeaderless || lacksQuorum(record)))
+      leaderless.push(name)
   }
   return { starting, leaderless, degraded }
 }

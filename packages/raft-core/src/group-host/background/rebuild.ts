@@ -9,7 +9,8 @@ import { processOf } from '../../shared-transport/replica-id.ts'
 import { bootstrapMembership, type NodeId, type Peer } from '../../types.ts'
 import { inGroup } from '../../warnings.ts'
 import { wrapStorage } from '../../wrap.ts'
-import { isObsolete, type Moves } from '../calls/moves.ts'
+import type { Moves } from '../calls/moves.ts'
+import { ObsoleteMoveError } from '../calls/obsolete-move.ts'
 import type { Operation } from '../calls/operation.ts'
 import { findObstacle, recoverAlone, type Survivor, survivorsOf } from '../calls/recover.ts'
 import type { HostedGroup, Move } from '../contract.ts'
@@ -163,7 +164,7 @@ export async function finishRebuild<Group extends HostedGroup>(
     if (!(error instanceof RaftError)) throw error
     // `status().rollback` shows a move that is being retried.
     if (error.code !== 'MEMBERSHIP_CHANGE_REFUSED') return
-    if (!isObsolete(error))
+    if (!(error instanceof ObsoleteMoveError))
       return context.warn(
         inGroup(
           name,

@@ -6,13 +6,14 @@ import type { NodeId, Peer } from '../../types.ts'
 import { AbortScope, sleep, unlessAborted } from '../../waiting.ts'
 import type { HostContext } from '../context.ts'
 import type { HostedGroup, Move } from '../contract.ts'
-import { checkGenerations, isWithoutHost } from '../older-releases/older-peers.ts'
+import { checkGenerations, isCancellation, isWithoutHost } from '../older-releases/older-peers.ts'
 import type { MoveReply, MoveRequest, Requests } from '../peers/requests.ts'
 import type { Replicas } from '../replicas/replicas.ts'
 import { identityOf, isSameGroup } from '../rules/identity.ts'
 import { hasEnded, liveView } from '../rules/reports.ts'
 import { generationAmong } from '../view.ts'
 import { locateGroup } from './describe.ts'
+import { ObsoleteMoveError } from './obsolete-move.ts'
 import type { Operation } from './operation.ts'
 import { setMembers } from './set-members.ts'
 
@@ -25,8 +26,7 @@ const TIMEOUT_MS = 15_000
 const RETRY_MS = 200
 const MAX_MOVES = 1_000
 
-const NO_GROUP = 'no process has this group'
-/** Leaders of all releases send these texts. */
+/** Releases before 0.11 recognize an obsolete move by these texts. */
 const REMOVED = 'the move was cancelled, because the replica on'
 const SUPERSEDED = 'the move was cancelled by a later one'
 
@@ -64,8 +64,10 @@ export class Moves<Group extends HostedGroup> {
         if (error instanceof RaftError && error.code === 'UNAVAILABLE') return error
         throw error
       })
-      if (found === undefined)
-        refuse(`${NO_GROUP}${given === undefined ? '' : ` with the identity ${given}`}`)
+      if (found === undefined) {
+        const which = given === undefined ? '' : ` with the identity ${given}`
+        throw new ObsoleteMoveError(`no process has this group${which}; nothing was changed`)
+      }
       let reply: Exclude<MoveReply, 'pending'>
       if (found instanceof RaftError)
         reply = { code: found.code, message: 'only an unresponsive process may have it' }
@@ -76,7 +78,8 @@ export class Moves<Group extends HostedGroup> {
         reply = await this.#attempt(name, found.leader, { ...move, id, group: found.view }, signal)
       }
       if (reply === 'done') return
-      const { code, message } = reply
+      const { code, message, isObsolete = isCancellation(message) } = reply
+      if (isObsolete) throw new ObsoleteMoveError(message)
       if (code === 'MEMBERSHIP_CHANGE_REFUSED') throw new RaftError(code, message)
       // A long attempt has probably made progress, so it counts only in part.
       failedMs += RETRY_MS + Math.min(environment.now() - startMs, TIMEOUT_MS / 3)
@@ -135,6 +138,7 @@ export class Moves<Group extends HostedGroup> {
       (error: Error): MoveReply => ({
         code: error instanceof RaftError ? error.code : 'UNAVAILABLE',
         message: error.message,
+        isObsolete: error instanceof ObsoleteMoveError,
       }),
     )
     this.#running.set(request.id, moving)
@@ -192,7 +196,7 @@ export class Moves<Group extends HostedGroup> {
         : node.replaceMember({ old: old.id, replacement }, { signal }))
     } catch (error) {
       if (!node.status().membership.removed.some(({ id }) => id === replacement.id)) throw error
-      throw new RaftError('MEMBERSHIP_CHANGE_REFUSED', `${REMOVED} ${to} was removed`)
+      throw new ObsoleteMoveError(`${REMOVED} ${to} was removed`)
     }
   }
 
@@ -201,7 +205,7 @@ export class Moves<Group extends HostedGroup> {
     const key = members && JSON.stringify(members.toSorted())
     const earlier = this.#wanted.get(node)
     if (earlier && (key === undefined || key === earlier.members)) return earlier.cancel.signal
-    earlier?.cancel.abort(new RaftError('MEMBERSHIP_CHANGE_REFUSED', SUPERSEDED))
+    earlier?.cancel.abort(new ObsoleteMoveError(SUPERSEDED))
     const cancel = new AbortController()
     this.#wanted.set(node, { members: key, cancel })
     return cancel.signal
@@ -248,11 +252,6 @@ export class Moves<Group extends HostedGroup> {
     checkGenerations(this.#context.shared, [...peers.map((peer) => peer.id), id])
     return { id, address }
   }
-}
-
-/** Whether a move was rejected because its group has ended, or the application has chosen other members. */
-export function isObsolete({ message }: RaftError): boolean {
-  return [NO_GROUP, REMOVED, SUPERSEDED].some((text) => message.startsWith(text))
 }
 
 function refuse(why: string): never {

@@ -5,6 +5,7 @@ import type { MembershipChange, NodeId, Peer } from '../../types.ts'
 import { sleep } from '../../waiting.ts'
 import type { HostContext } from '../context.ts'
 import type { HostedGroup } from '../contract.ts'
+import { ObsoleteMoveError } from './obsolete-move.ts'
 
 const POLL_MS = 20
 /** How long a new replica may be unresponsive while it catches up. */
@@ -66,8 +67,7 @@ async function awaitCatchUp<Group extends HostedGroup>(
     if (role !== 'leader') throw new RaftError('NOT_LEADER', 'the leader has changed')
     const removed = wanted.find((id) => !membership.peers.some((peer) => peer.id === id))
     if (removed !== undefined)
-      throw new RaftError(
-        'MEMBERSHIP_CHANGE_REFUSED',
+      throw new ObsoleteMoveError(
         `the move was cancelled, because the replica ${removed} was removed`,
       )
     const behind = peers.filter(

@@ -41,3 +41,8 @@ export function mayHaveVotedWithoutHost(
 export function withIndex(view: View, { index }: Position): View {
   return { index, ...view }
 }
+
+/** Replaces `isObsolete` in the reply to a move, which leaders before 0.11 omit. */
+export function isCancellation(message: string): boolean {
+  return message.startsWith('the move was cancelled')
+}

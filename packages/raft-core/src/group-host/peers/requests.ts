@@ -20,7 +20,7 @@ export interface MoveRequest extends Move {
 export type MoveReply =
   | 'done'
   | 'pending'
-  | { readonly code: RaftErrorCode; readonly message: string }
+  | { readonly code: RaftErrorCode; readonly message: string; readonly isObsolete?: boolean }
 
 /** The calls between hosts. Each is safe to resend. */
 export interface Calls {

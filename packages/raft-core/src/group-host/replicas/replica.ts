@@ -43,6 +43,8 @@ export class Replica<Group extends HostedGroup> {
   needsPoll = false
   /** When the replica last began to be loaded or unloaded. */
   transitionAtMs: number = -Infinity
+  /** Whether it lacked a leader at that time. */
+  wasLeaderless = false
   readonly #context: HostContext<Group>
   #run: Run<Group> | null = null
   /** What the latest run or `readLog` knew. */
@@ -353,6 +355,7 @@ export class Replica<Group extends HostedGroup> {
     const { shared, unloadEpoch: unloadedIn } = this.#context
     const needsLeader = this.member?.raft.leader === null || undefined
     this.transitionAtMs = shared.environment.now()
+    this.wasLeaderless = needsLeader === true
     await this.#run?.unload()
     const { view: identity, record } = this
     assert(identity !== undefined && unloadedIn !== undefined, 'only a known replica is unloaded')
@@ -363,7 +366,10 @@ export class Replica<Group extends HostedGroup> {
 
   /** The record changes first, because a replica that runs at a crash must start again afterwards. */
   async #load(hints?: StartHints): Promise<void> {
-    if (this.isUnloaded) this.transitionAtMs = this.#context.shared.environment.now()
+    if (this.isUnloaded) {
+      this.transitionAtMs = this.#context.shared.environment.now()
+      this.wasLeaderless = this.record.needsLeader === true
+    }
     try {
       if (this.isUnloaded) await this.update({})
     } catch (cause) {

@@ -51,6 +51,8 @@ export class Replicas<Group extends HostedGroup> {
   readonly #deletedAtMs = new Map<string, number>()
   /** The generation that this process cannot join with, because of another group of the same name. */
   readonly #blocked = new Map<string, number>()
+  /** The groups whose replica a rebuild has deleted, and may yet replace. */
+  readonly #replaced = new Set<string>()
   /** The calls in progress that would start a group, by name. */
   readonly #claims = new Map<string, readonly string[]>()
 
@@ -83,6 +85,19 @@ export class Replicas<Group extends HostedGroup> {
   /** Whether this process stores a replica of the group. */
   has(name: string): boolean {
     return this.unloaded.peek(name) !== undefined || this.#replicas.get(name)?.isLive === true
+  }
+
+  /** Whether a rebuild may still give this process a new replica in place of its deleted one. */
+  async awaitsReplacement(name: string): Promise<boolean> {
+    if (this.#recordOf(name).rebuild !== undefined) return true
+    if (!this.#replaced.has(name)) return false
+    // Only the process that has recovered the group knows which members it will add.
+    const poll = await this.poll(name, { isBrief: true, isPassive: true })
+    const mayAdd = (report: Report | null): boolean =>
+      report === null || report.rebuild?.move.members?.includes(this.#context.id) === true
+    if (this.has(name) || [...poll.values()].some(mayAdd)) return true
+    this.#replaced.delete(name)
+    return false
   }
 
   /** Omits the replicas in `unloaded`. */
@@ -302,6 +317,7 @@ export class Replicas<Group extends HostedGroup> {
       if (changed === null) return
       if (changed.state !== 'gone') await replica.save(changed)
       else {
+        if (replica.record.isRolledBack || report.rebuild) this.#replaced.add(replica.name)
         // The record must have the replica's final view.
         await replica.stopForDeletion()
         const final = find()
@@ -345,6 +361,7 @@ export class Replicas<Group extends HostedGroup> {
       predatesHost: report.predatesHost,
     } as const
     await replica.create(fields, [report])
+    this.#replaced.delete(replica.name)
     replica.start({ contacts: peers })
     return true
   }
