@@ -95,7 +95,7 @@ const UNLOADING = [
 const INJECTED = 'an injected failure'
 /** The last one is correct if an initial member starts late, and a partition hides the leader. */
 const EXPECTED_WARNING = new RegExp(
-  `${INJECTED}|the temporary directory is full|does not bootstrap the group|allowRollback is set|has not closed within|has waited a minute|no committed entry for|can(not)? catch up`,
+  `${INJECTED}|the temporary directory is full|does not bootstrap the group|allowRollback is set|or this one is an old copy|has not closed within|has waited a minute|no committed entry for|can(not)? catch up`,
 )
 const CONFLICT_WARNING =
   /cannot join|earlier create|another cluster|created twice|initial voters|[rR]ollback|[Aa]nother group/
@@ -223,14 +223,15 @@ export class Host extends SimulatedHost<RunningGroupHost<Replica>, World> {
   }
 
   /** Sets `allowRollback` until all peers have connected, or permanently to a label. */
-  startFromCopy({ directory, stored }: Copy): void {
+  startFromCopy({ directory, stored }: Copy, label?: string): void {
     this.directory = directory
     this.stored.clear()
     for (const [name, replica] of stored) this.stored.set(name, replica)
     this.#histories.clear()
     this.#isRetired = false
-    this.#allowsRollback = true
-    if (this.world.random.chance(0.5)) this.forgottenRollback = 'restore'
+    this.#allowsRollback = label === undefined
+    if (label !== undefined) this.forgottenRollback = label
+    else if (this.world.random.chance(0.5)) this.forgottenRollback = 'restore'
     this.resume()
   }
 

@@ -57,6 +57,8 @@ export class Host<Group extends HostedGroup> implements HostContext<Group> {
   readonly #requests: Requests
   readonly #maintenance: Maintenance<Group>
   readonly #stopChecks: () => void
+  /** The peers that were reported as possible old copies. */
+  readonly #suspected = new Set<NodeId>()
   #peers: readonly Peer[]
   #self: Peer
   #isPrepared = false
@@ -67,6 +69,7 @@ export class Host<Group extends HostedGroup> implements HostContext<Group> {
   constructor(options: GroupHostOptions<Group>, { warn, peers, catalog, stored, owner }: Setup) {
     const { network, state, budgets } = share(options.transport, options, this.#listener(), warn)
     const { id, environment } = state
+    state.links.restrictTo(peers)
     this.#peers = peers
     this.#self = findProcess(peers, id)
     checkProcess(id, owner)
@@ -121,6 +124,7 @@ export class Host<Group extends HostedGroup> implements HostContext<Group> {
   setPeers(peers: readonly Peer[]): void {
     this.#peers = peers
     this.#self = peers.find(({ id }) => id === this.id) ?? this.#self
+    this.shared.links.restrictTo(peers)
     if (!this.signal.aborted) this.network.setPeers(peers)
   }
 
@@ -177,16 +181,27 @@ export class Host<Group extends HostedGroup> implements HostContext<Group> {
   #listener(): Parameters<typeof share>[2] {
     return {
       stampFor: (peer) => this.#rollbacks.stampFor(peer),
-      checkStamp: (from, stamp) => {
-        if (stamp.length > 0) this.#rollbacks.check(from, stamp)
-        this.#stopAfterRollback()
-        return this.#rollbacks.rollback === undefined
-      },
+      checkStamp: (from, stamp) => this.#checkStamp(from, stamp),
       onContact: (contact) => this.replicas.noteContact(contact),
       onNeeded: (name, generation, need) => this.replicas.noteNeeded(name, generation, need),
       wasJustUnloaded: (name) => this.unloading.wasJustUnloaded(name),
       onHostPacket: (from, name, body) => this.#requests.receive(from, name, body),
     }
+  }
+
+  #checkStamp(from: NodeId, stamp: Uint8Array): boolean {
+    const isAdmitted = stamp.length === 0 || this.#rollbacks.check(from, stamp)
+    this.#stopAfterRollback()
+    if (this.#rollbacks.rollback !== undefined) return false
+    if (isAdmitted) this.#suspected.delete(from)
+    else if (!this.#suspected.has(from)) {
+      this.#suspected.add(from)
+      this.warn(
+        `messages from ${JSON.stringify(from)} are dropped, because its directory or this one is an old copy. ` +
+          'If it does not come up in status().peers, start the copy with a new allowRollback label',
+      )
+    }
+    return isAdmitted
   }
 
   #calls(): Calls {

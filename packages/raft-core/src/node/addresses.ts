@@ -52,6 +52,8 @@ export class Addresses {
 
   /** Addresses from the options that differ from the membership and may still be correct. */
   readonly #configured = new Map<NodeId, string>()
+  /** Addresses from the options that are used in place of the stored ones (see relocation.ts). */
+  readonly #relocated = new Map<NodeId, string>()
 
   constructor(transport: Transport, contacts: readonly Peer[]) {
     this.#transport = transport
@@ -59,8 +61,14 @@ export class Addresses {
   }
 
   /** Sets the stored addresses, with the `configured` addresses as fallbacks. */
-  start(peers: readonly Peer[], configured: readonly Peer[]): void {
-    this.follow(peers)
+  start(
+    peers: readonly Peer[],
+    configured: readonly Peer[],
+    relocated: readonly Peer[] = [],
+  ): void {
+    if (peers.length > 0) this.#known = peers
+    for (const { id, address } of relocated) this.#relocated.set(id, address)
+    this.#announce()
     for (const { id, address } of new Map(configured.map((peer) => [peer.id, peer])).values()) {
       if (address === '' || address === (this.#knownAddressOf(id) ?? address)) continue
       this.#configured.set(id, address)
@@ -90,6 +98,7 @@ export class Addresses {
         this.#untrusted.delete(id)
         this.#alternatives.delete(id)
         this.#configured.delete(id)
+        this.#relocated.delete(id)
       }
     if (peers.length > 0) this.#known = peers
     this.#announce()
@@ -160,6 +169,11 @@ export class Addresses {
   #announce(): void {
     const known = this.#known.filter(({ id }) => !this.#learned.has(id))
     const learned = [...this.#learned].map(([id, address]) => ({ id, address }))
-    this.#transport.setPeers([...known, ...learned], [...this.#untrusted])
+    const peers = [...known, ...learned].map(({ id, address }) => ({
+      id,
+      address:
+        address === this.#knownAddressOf(id) ? (this.#relocated.get(id) ?? address) : address,
+    }))
+    this.#transport.setPeers(peers, [...this.#untrusted])
   }
 }

@@ -245,8 +245,8 @@ export class RunLoop<Result> {
     return false
   }
 
-  /** `configured` lists the addresses to try if the stored addresses do not work. */
-  async start(configured: readonly Peer[]): Promise<void> {
+  /** `configured` lists the addresses to try if the stored addresses do not work. `relocated` replaces them. */
+  async start(configured: readonly Peer[], relocated: readonly Peer[]): Promise<void> {
     await this.#transport.start({
       acceptsReordering: true,
       onMessage: (message) => {
@@ -263,7 +263,7 @@ export class RunLoop<Result> {
       onDown: (peer) => this.#inbox.noteDown(peer),
       onUp: (peer) => this.#inbox.noteUp(peer),
     })
-    this.#addresses.start(this.#raft.membership.peers, configured)
+    this.#addresses.start(this.#raft.membership.peers, configured, relocated)
     if (this.#transport.reportsPeerStatus === true) this.#raft.awaitInitialMembers()
     this.#raft.probeInitialMembers()
     this.#ticker.start()

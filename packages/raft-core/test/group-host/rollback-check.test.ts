@@ -223,3 +223,22 @@ test('an accepted rollback is not reported later if both processes crash before 
   await b.start()
   expect(b.sendTo(a)).toBeUndefined()
 })
+
+test('an accepted write count also covers the lower counts in the copies of an idle peer', async () => {
+  const [a, b] = await startPair()
+  const copies = [a, b].map((process) => process.directory.copy())
+  for (const isCopied of [true, false]) {
+    a.directory.writes += 1
+    a.sendTo(b)
+    await b.check.save()
+    if (isCopied) copies[1] = b.directory.copy()
+  }
+  a.directory = copies[0]!
+  await a.start({ allowRollback: true })
+  b.sendTo(a)
+  await a.restart()
+  b.directory = copies[1]!
+  await b.start({ allowRollback: true })
+  a.sendTo(b)
+  expect(b.sendTo(a)).toBeUndefined()
+})

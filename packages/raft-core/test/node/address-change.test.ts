@@ -1,4 +1,4 @@
-import { describe, expect, test } from 'vitest'
+import { describe, expect, test, vi } from 'vitest'
 import type { StartOptions } from '../../src/node/node.ts'
 import { bootstrapMembership } from '../../src/types.ts'
 import { text, timeoutNow } from '../support/messages.ts'
@@ -113,9 +113,37 @@ describe('several members that restart at other addresses', () => {
     await restartAll(world, ids, () => ({ membership: bootstrapMembership(peersOf(ids)) }))
   })
 
+  test.each<[string, (id: string) => Partial<StartOptions<string>>]>([
+    ['contacts', (id) => ({ address: `new-${id}`, contacts: peersOf(ids) })],
+    ['membership', () => ({ membership: bootstrapMembership(peersOf(ids)) })],
+  ])('a copy with only new addresses in %s never tries the original ones', async (_, options) => {
+    await using world = await World.of(ids)
+    for (const id of ids) await world.at(id).node.close()
+    reachAt(world, { a: 'new-a', b: 'new-b', c: 'nowhere' })
+    const setPeers = vi.spyOn(world.peers, 'set')
+    for (const id of 'abab') {
+      await world.restart(id, options(id))
+      await world.tick(50)
+    }
+    expect(world.at('a').node.status().leader).not.toBeNull()
+    const tried = setPeers.mock.calls.flatMap(([, peers]) => peers.map(({ address }) => address))
+    expect(new Set(tried)).toEqual(new Set(['new-a', 'new-b', 'new-c']))
+  })
+
+  test.each([{}, { address: 'newer-a' }])(
+    'an outdated membership option does not replace the stored addresses (%o)',
+    async (options) => {
+      await using world = await World.of(ids)
+      const { membership } = world.at('a').node.status()
+      await restartAll(world, ids, (address) => ({ address, contacts: peersOf(ids) }))
+      await world.restart('a', { membership, ...options })
+      expect(world.peers.get('a')).toContainEqual({ id: 'b', address: 'new-b' })
+    },
+  )
+
   test('an outdated contact is not tried once the stored address has worked', async () => {
     await using world = await World.of(ids)
-    await world.restart('b', { contacts: peersOf(ids) })
+    await world.restart('b', { contacts: peersOf(['a', 'c']) })
     world.receiver('b').onUp?.('c')
     await world.settle()
     for (const id of ['a', 'c']) world.receiver('b').onDown?.(id)
@@ -127,7 +155,7 @@ describe('several members that restart at other addresses', () => {
   test('each address is tried for longer if neither connects in an election timeout', async () => {
     await using world = await World.of(ids)
     reachAt(world, { a: 'nowhere', c: 'nowhere' })
-    await world.restart('b', { contacts: peersOf(ids) })
+    await world.restart('b', { contacts: peersOf(['a', 'c']) })
     await world.tick(200, ['b'])
     const seen: unknown[] = []
     for (let tick = 0; tick < 30; tick++) {

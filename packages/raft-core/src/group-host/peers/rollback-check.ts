@@ -6,6 +6,9 @@
  * and its number of durable writes, and the latest such *write count* that it has seen from the receiver. A count
  * that the receiver's directory does not reach proves a rollback. The stamp is checked before the
  * envelope's messages, so a process never answers a peer that has counted a vote or entry which it lost.
+ *
+ * After a restore with `allowRollback`, the peers' old copies still have counts of the abandoned writes. A
+ * restored process therefore believes only a peer that has passed the same check, and ignores it until then.
  */
 import { Reader, Writer } from '../../codec/bytes.ts'
 import type { GroupCatalog } from '../../contracts/group-catalog.ts'
@@ -110,25 +113,43 @@ export class RollbackCheck {
     return writer.finish()
   }
 
-  /** Sets `rollback` if the stamp proves one. Throws a CodecError on invalid input. */
-  check(peer: NodeId, stamp: Uint8Array): void {
+  /**
+   * Returns whether the envelope may be handled, and sets `rollback` if the stamp proves one. Throws a
+   * CodecError on invalid input.
+   */
+  check(peer: NodeId, stamp: Uint8Array): boolean {
     const reader = new Reader(stamp)
     const theirs: WriteCount = [reader.u64(), reader.u64()]
     const ours: WriteCount = [reader.u64(), reader.u64()]
     const checkedRun = reader.u64()
-    if (!this.#reaches(ours) && String(this.#accepted.get(peer)) !== String(ours)) {
-      if (this.isOldCopy || !this.isSettled(peer)) this.#accepted.set(peer, ours)
+    if (!this.#reaches(ours) && !this.#hasAccepted(peer, ours)) {
+      const [knownRun = checkedRun] = this.#counts.get(peer) ?? []
+      const mayBeOldCopy = knownRun !== theirs[0] && knownRun !== checkedRun
+      if (this.isOldCopy || !this.isSettled(peer)) this.#accept(peer, ours)
+      else if (mayBeOldCopy && this.#accepted.size > 0) return false
       else this.noteRollback(`${JSON.stringify(peer)} has seen writes that it lacks`)
     }
     this.isChanged ||= this.isRestoring && !this.#settled.has(peer)
-    if (this.rollback !== undefined) return
+    if (this.rollback !== undefined) return false
     this.#checked.set(peer, ours[0])
     // A peer's new run replaces the count only after the peer has checked that count.
     const known = this.#counts.get(peer)
     const isLater = known?.[0] === theirs[0] ? theirs[1] > known[1] : checkedRun === known?.[0]
-    if (theirs[0] === NO_COUNT[0] || (known !== undefined && !isLater)) return
+    if (theirs[0] === NO_COUNT[0] || (known !== undefined && !isLater)) return true
     this.#counts.set(peer, theirs)
     this.isChanged = true
+    return true
+  }
+
+  #accept(peer: NodeId, count: WriteCount): void {
+    this.#accepted.set(peer, count)
+    // The peer's directory is more recent than this copy, so the copy's count proves nothing about it.
+    if (!this.#checked.has(peer)) this.#counts.delete(peer)
+  }
+
+  #hasAccepted(peer: NodeId, [run, writes]: WriteCount): boolean {
+    const accepted = this.#accepted.get(peer)
+    return accepted?.[0] === run && writes <= accepted[1]
   }
 
   noteRollback(evidence: string): void {

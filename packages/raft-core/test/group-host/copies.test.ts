@@ -1,0 +1,173 @@
+import { describe, expect, test } from 'vitest'
+import type { Peer, Transport } from '../../src/index.ts'
+import { pass, until, virtualTime } from '../shared-transport/network.ts'
+import { type Directory, Hosts } from './hosts.ts'
+
+const startWithRoom = () => Hosts.startWithRoom('abc', ['a', 'b', 'c'], 3_000)
+
+async function restore(hosts: Hosts, id: string, copy: Directory, allowRollback: string | false) {
+  await hosts.stop(id)
+  hosts.directories.set(id, copy.copy())
+  return await hosts.start(id, { allowRollback })
+}
+
+describe('after a restore of a, a copy of b that has seen its abandoned writes', () => {
+  async function restoreFirst() {
+    const hosts = await startWithRoom()
+    const copies: Directory[] = []
+    for (const id of 'ab') {
+      copies.push(hosts.directory(id).copy())
+      await hosts.stop('a')
+      await hosts.start('a')
+      await hosts.write('c', 'room', id)
+      await pass(3_000)
+    }
+    await restore(hosts, 'a', copies[0]!, 'first')
+    await pass(8_000)
+    await hosts.stop('a')
+    await hosts.start('a')
+    return { hosts, copy: copies[1]! }
+  }
+
+  test('is rebuilt, and does not stop a', async () => {
+    const { hosts, copy } = await restoreFirst()
+    await restore(hosts, 'b', copy, 'second')
+    await pass(10_000)
+    for (const id of 'ab') expect(await hosts.read(id, 'room')).toEqual(['first', 'a', 'b'])
+  })
+
+  test('stops only itself if it lacks allowRollback', async () => {
+    const { hosts, copy } = await restoreFirst()
+    hosts.network.loses = ({ to }) => to === 'b'
+    const b = await restore(hosts, 'b', copy, false)
+    await pass(3_000)
+    hosts.network.heal()
+    expect(await b.stopped).toMatchObject({ code: 'WRONG_STORAGE' })
+    expect(await hosts.read('a', 'room')).toEqual(['first', 'a', 'b'])
+    expect(hosts.warnings.filter((text) => text.includes('from "b" are dropped'))).toHaveLength(1)
+  })
+})
+
+test('a restored host still detects its next rollback, from peers that have restarted', async () => {
+  const hosts = await startWithRoom()
+  for (const label of ['first', false] as const) {
+    const copy = hosts.directory('a').copy()
+    await hosts.write('a', 'room', 'lost')
+    await pass(2_000)
+    await hosts.stop('abc')
+    for (const id of 'bc') await hosts.start(id)
+    await restore(hosts, 'a', copy, label)
+    await pass(10_000)
+  }
+  await expect(hosts.at('a').get('room')).rejects.toThrow('is an old copy')
+})
+
+test.each(['a', 'abc'])(
+  'get never reports a group as missing during a rebuild of %s',
+  async (ids) => {
+    const hosts = await startWithRoom()
+    await hosts.stop(ids)
+    hosts.network.delayMs = 20
+    for (const id of ids) await hosts.start(id, { allowRollback: 'restore' })
+    const gets: Promise<string>[] = []
+    for (let ms = 0; ms < 6_000; ms += 20) {
+      for (const id of ids)
+        gets.push(
+          hosts
+            .at(id)
+            .get('room')
+            .then(
+              (room) => typeof room,
+              ({ code }) => code,
+            ),
+        )
+      await pass(20)
+    }
+    expect(new Set(await Promise.all(gets))).toEqual(new Set(['UNAVAILABLE', 'object']))
+  },
+)
+
+test('get reports a group as missing if its replica was removed after the copy', async () => {
+  const hosts = await startWithRoom()
+  const copy = hosts.directory('a').copy()
+  await hosts.at('b').move('room', { from: 'a' })
+  const a = await restore(hosts, 'a', copy, 'restore')
+  await pass(5_000)
+  expect(await a.get('room')).toBeUndefined()
+})
+
+test('a rebuild does not add back a replica that was removed while it caught up', async () => {
+  const hosts = await startWithRoom()
+  await hosts.stop('abc')
+  for (const id of 'ab') await hosts.start(id, { allowRollback: 'restore' })
+  await hosts.start('c', { allowRollback: 'restore', start: () => Promise.reject(new Error('no')) })
+  await until(() => hosts.at('c').status().failed.length > 0)
+  await hosts.at('a').move('room', { from: 'c' })
+  await pass(15_000)
+  expect((await hosts.at('a').describe('room'))?.learners).not.toContain('c')
+})
+
+test('a group without a quorum stays leaderless while it is loaded', async () => {
+  const hosts = await Hosts.start('abc', { unloadAfterMs: 1_000 })
+  const a = hosts.at('a')
+  await a.create('room', ['a', 'b', 'c'])
+  await until(() => a.status().unloaded === 1)
+  await hosts.stop('bc')
+  await pass(5_000)
+  await a.get('room')
+  expect(a.status().leaderless).toEqual(['room'])
+})
+
+describe('hosts at new addresses', () => {
+  const peersOf = (ids: string, moved: string) =>
+    Array.from(ids, (id) => ({ id, address: moved.includes(id) ? `new-${id}` : id }))
+
+  /** Delivers only to the right addresses, and adds every address that it is given to `tried`. */
+  function transportOf(
+    { network }: Hosts,
+    id: string,
+    moved: string,
+    tried = new Set(),
+  ): Transport {
+    const inner = network.transport(id)
+    let known: readonly Peer[] = []
+    return {
+      ...inner,
+      setPeers(peers) {
+        known = peers
+        for (const { address } of peers) tried.add(address)
+      },
+      send(message) {
+        const { address } = peersOf(message.to, moved)[0]!
+        if (known.some((peer) => peer.address === address)) inner.send(message)
+        else virtualTime().schedule(() => network.handlers.get(id)?.onUnreachable(message.to))
+      },
+    }
+  }
+
+  test.each(['abc', 'ab'])('never try the stored ones, with the peers %s', async (ids) => {
+    const hosts = await startWithRoom()
+    await hosts.stop('abc')
+    const [peers, tried] = [peersOf(ids, ids), new Set()]
+    for (const id of ids) {
+      await hosts.start(id, { peers, transport: transportOf(hosts, id, ids, tried) })
+      await pass(5_000)
+    }
+    expect(await hosts.read('a', 'room')).toEqual(['first'])
+    expect(tried).toEqual(new Set(peers.map(({ address }) => address)))
+  })
+
+  test.each(['abc', 'ab'])('are found by hosts with the outdated peers %s', async (ids) => {
+    const hosts = await startWithRoom()
+    for (const value of ['after the move', 'after a restart']) {
+      await hosts.stop('abc')
+      for (const id of 'abc') {
+        const peers = id === 'c' ? peersOf('abc', 'c') : peersOf(ids, '')
+        await hosts.start(id, { peers, transport: transportOf(hosts, id, 'c') })
+      }
+      await pass(10_000)
+      await hosts.write('c', 'room', value)
+    }
+    expect(await hosts.read('a', 'room')).toHaveLength(3)
+  })
+})
