@@ -47,3 +47,6 @@ function unsupported(): never {
 export { missing as readFile, missing as stat }
 export { callBack as open, callBack as fsync, callBack as close }
 export { unsupported as rename, unsupported as writeFile }
+export { unsupported as link, unsupported as accessSync }
+export { unsupported as statSync, unsupported as fstatSync }
+export { constants } from 'node:fs'
