@@ -1,4 +1,5 @@
 /** Fails each system call of a procedure, and then opens the storage again. */
+import type * as Fs from 'node:fs'
 import { rm } from 'node:fs/promises'
 import { join } from 'node:path'
 import { Readable } from 'node:stream'
@@ -38,7 +39,7 @@ vi.mock('node:fs/promises', async (original) =>
   ]),
 )
 vi.mock('node:fs', async (original) => {
-  const fs = await original<typeof import('node:fs')>()
+  const fs = await original<typeof Fs>()
   return {
     ...fs,
     writeSync(...args: Parameters<typeof fs.writeSync>) {

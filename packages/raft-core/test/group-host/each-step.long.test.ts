@@ -2,6 +2,7 @@
 import { failEachStep, FAULTS } from '@coracle/tooling-vitest/fail-each-step'
 import { describe, expect, test } from 'vitest'
 import { until } from '../shared-transport/network.ts'
+import { testEachStep } from './each-step.ts'
 import { Trial } from './trial.ts'
 
 const LABEL = { allowRollback: 'first' }
@@ -57,3 +58,7 @@ test('after any crash, a start with the same label replaces a single old copy', 
     expect(await hosts.voters('a', 'room')).toMatch(/^a,b,c~\d$/)
     expect(await hosts.read('c', 'room')).toEqual(['first', 'second'])
   }))
+
+describe('on a single host, after any error', () => {
+  testEachStep('error')
+})

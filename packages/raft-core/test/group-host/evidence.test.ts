@@ -381,20 +381,24 @@ describe('move', () => {
 
   test('with from and to is cancelled at any step by the original members', async () => {
     const hosts = await Hosts.start('abcd')
-    for (let delayMs = 0; delayMs < 30; delayMs++) {
-      const name = `room-${delayMs}`
+    const names = Array.from({ length: 30 }, (_, delayMs) => `room-${delayMs}`)
+    for (const name of names) {
       await hosts.at('a').create(name, ABC)
       await hosts.write('a', name, 'first')
-      await pass(2_000)
+    }
+    await pass(2_000)
+    for (const [delayMs, name] of names.entries()) {
       const cancel = new AbortController()
       const moving = outcomes([hosts.at('b').move(name, { from: 'a', to: 'd' }, cancel)])
       await pass(delayMs)
       cancel.abort()
       await moving
       await hosts.at('b').move(name, { members: ABC })
-      await pass(2_000)
-      expect((await hosts.at('b').describe(name))!.members.toSorted()).toEqual(ABC)
+      await pass(100)
     }
+    await pass(2_000)
+    for (const name of names)
+      expect((await hosts.at('b').describe(name))!.members.toSorted()).toEqual(ABC)
   })
 
   test('that is invalid does not cancel another one', async () => {
