@@ -1,3 +1,5 @@
+import type { AllowUndefined } from '@coracle/raft-core'
+import { warnUnknownCallOptions } from '@coracle/raft-core/internal'
 import { consoleLog, guardLog } from '@coracle/raft-core/log'
 import type { RunningMember } from './member/member.ts'
 import { isRemoval } from './member/shutdown.ts'
@@ -22,11 +24,10 @@ import { startInWorker } from './thread/main/start-in-worker.ts'
  * await member.node.propose(command)
  */
 export async function startMember<Result>(
-  options: MemberOptions<Result>,
+  options: AllowUndefined<MemberOptions<Result>>,
 ): Promise<RunningMember<Result>> {
-  const member = await (options?.workerThread === true
-    ? startInWorker(options)
-    : startInThisThread(options))
+  const start = options?.workerThread === true ? startInWorker : startInThisThread
+  const member = await start(options as MemberOptions<Result>)
   const log = guardLog(options.log ?? consoleLog)
   const report = (cause: Error | null): void => {
     if (cause === null || isRemoval(cause)) return
@@ -34,5 +35,16 @@ export async function startMember<Result>(
     log({ level: 'error', type: 'failed', message })
   }
   member.stopped.then(report, report)
-  return member
+  return {
+    ...member,
+    remove: (id, waiting) => member.remove(id, checked('remove', waiting)),
+    leave: (waiting) => member.leave(checked('leave', waiting)),
+    fetchHealth: (waiting) => member.fetchHealth(checked('fetchHealth', waiting)),
+    lead: (work, waiting) => member.lead(work, checked('lead', waiting)),
+  }
+}
+
+function checked<Options>(method: string, options: Options): Options {
+  warnUnknownCallOptions(method, options)
+  return options
 }

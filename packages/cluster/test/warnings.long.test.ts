@@ -29,7 +29,7 @@ test.each([false, true])(
     for (const byte of [1, 2]) await member.node.propose(Uint8Array.of(byte))
     await expect(member.node.propose(Uint8Array.of(0))).rejects.toMatchObject({ code: 'STOPPED' })
     await member.stopped
-    expect(logged).toEqual(['state-machine-mistake', 'failed'])
+    expect(logged).toEqual(['mistake', 'failed'])
     expect(warnings.messages).toEqual([])
     expect(member.node.status()).toMatchObject({ role: 'follower', leader: null, isStopped: true })
   },

@@ -31,12 +31,12 @@ export interface LockOptions {
    * Cancels the wait and rejects with the abort reason. As in Web Locks, aborting has no effect
    * once the lock is acquired.
    */
-  readonly signal?: AbortSignal
+  readonly signal?: AbortSignal | undefined
 }
 
 export interface LeadOptions {
   /** Stops campaigning and aborts the callback's signal. */
-  readonly signal?: AbortSignal
+  readonly signal?: AbortSignal | undefined
   /**
    * A value that the leader publishes, such as its address. Other processes can read it with
    * `leader()` or `etcdctl elect --listen`. Default: an empty string.
@@ -48,14 +48,14 @@ export interface ObserveOptions {
   /** The key prefix that the election candidates use. Default: no prefix. */
   readonly prefix?: string
   /** Stops the iteration without throwing. */
-  readonly signal?: AbortSignal
+  readonly signal?: AbortSignal | undefined
 }
 
 export interface RegisterOptions {
   /** Seconds until the key of a crashed or partitioned process expires, as an integer. Default 10. */
   readonly ttl?: number
   /** Deletes the key and ends the registration. */
-  readonly signal?: AbortSignal
+  readonly signal?: AbortSignal | undefined
   /**
    * Called if the lease is lost, the database is full, or the key cannot be deleted. Default:
    * `process.emitWarning`.

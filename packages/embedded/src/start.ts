@@ -20,7 +20,12 @@ import {
 } from '@coracle/etcd-api'
 import type { KvResult } from '@coracle/kv-state-machine'
 import { warnOfReusedRevisions } from '@coracle/kv-state-machine/maintenance'
-import { StorageError, systemEnvironment, type Waiting } from '@coracle/raft-core'
+import {
+  type AllowUndefined,
+  StorageError,
+  systemEnvironment,
+  type Waiting,
+} from '@coracle/raft-core'
 import { checkArray, checkObject, omitUndefined } from '@coracle/raft-core/checks'
 import manifest from '../package.json' with { type: 'json' }
 import { type EmbeddedBackupOptions, prepareBackupAgent } from './backups/continuous.ts'
@@ -111,14 +116,16 @@ const MAX_REQUEST_BYTES = 16 << 20
  * await using server = await startEmbedded({ location: './data' })
  * await server.client.put('greeting', 'hello')
  */
-export async function startEmbedded(options: EmbeddedOptions): Promise<RunningEmbedded> {
+export async function startEmbedded(
+  options: AllowUndefined<EmbeddedOptions>,
+): Promise<RunningEmbedded> {
   checkObject('options', options)
   const location = resolveLocation(options.location)
   const clock = systemEnvironment()
   const deadline = clock.now() + (options.lockTimeoutMs ?? 0)
   for (let attempt = options; ; attempt = { ...options, lockTimeoutMs: 0 }) {
     try {
-      return await start({ ...attempt, location })
+      return await start({ ...attempt, location } as EmbeddedOptions)
     } catch (error) {
       // `startMember` only waits for the log lock. An exiting process releases the store lock
       // slightly later, so retry.

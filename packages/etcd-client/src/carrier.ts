@@ -26,7 +26,7 @@ export {
   type TextRange,
 } from './call/local-member.ts'
 export type { Method } from './call/methods.ts'
-export { MISTAKEN_OPTIONS, type TracedOptions } from './call/options.ts'
+export { CLIENT_OPTIONS, MISTAKEN_OPTIONS, type TracedOptions } from './call/options.ts'
 export { verdictOf } from './call/retry-policy.ts'
 export { type CarriedClientOptions, clientOver } from './client.ts'
 export type { Environment } from './call/environment.ts'

@@ -7,7 +7,10 @@
  */
 export { autoCompactor } from './maintenance/auto-compaction.ts'
 export { COMPACTION_NOTE_ID } from './cluster/record-codec.ts'
-export { checkAutoCompaction } from './maintenance/compaction-policy.ts'
+export {
+  checkAutoCompaction,
+  warnUnknownCompactionOptions,
+} from './maintenance/compaction-policy.ts'
 export {
   leaseDeadlines,
   type LeaseDeadlines,

@@ -109,7 +109,7 @@ const PER_COMMAND: readonly (RaftEvent | TransportEvent)['type'][] = [
  * ```
  */
 export function consoleTrace(
-  options: { readonly everything?: boolean } = {},
+  options: { readonly everything?: boolean | undefined } = {},
 ): (event: RaftEvent | TransportEvent) => void {
   warnUnknownOptions('consoleTrace', options, ['everything'])
   const { everything = false } = options

@@ -169,3 +169,15 @@ export type MembershipChange =
   | { readonly type: 'remove'; readonly id: NodeId }
   /** Changes the address of a member. */
   | { readonly type: 'move'; readonly peer: Peer }
+
+/**
+ * Options as a function accepts them: an optional property may also be `undefined`, even with
+ * `exactOptionalPropertyTypes`. The option types themselves stay exact, for code that reads them.
+ */
+export type AllowUndefined<Options> = {
+  [Name in keyof Options]:
+    | (Name extends NestedOptions ? AllowUndefined<Options[Name]> : Options[Name])
+    | (object extends Pick<Options, Name> ? undefined : never)
+}
+
+type NestedOptions = 'auth' | 'autoCompaction' | 'limits' | 'listen' | 'tls' | 'whenCalling'

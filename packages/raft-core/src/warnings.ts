@@ -103,6 +103,7 @@ const SYNONYMS = new Map([
   ['host', 'listen'],
   ['hostname', 'host'],
   ['certificate', 'cert'],
+  ['cafile', 'ca'],
 ])
 
 /**

@@ -13,7 +13,7 @@ export function checkLocation(location: string): void {
 /** Validates the options shared by `fileStorage` and `fileStateFiles`. */
 export function checkDirectoryOptions(options: {
   readonly location: string
-  readonly fsync?: boolean
+  readonly fsync?: boolean | undefined
   readonly waitForSpace?: WaitForSpace | undefined
 }): void {
   checkObject('options', options)

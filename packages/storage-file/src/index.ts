@@ -1,5 +1,5 @@
 import { resolve } from 'node:path'
-import type { Closable, Storage } from '@coracle/raft-core'
+import type { AllowUndefined, Closable, Storage } from '@coracle/raft-core'
 import { checkOptional, warnUnknownOptions } from '@coracle/raft-core/checks'
 import { checkDirectoryOptions } from './arguments.ts'
 import { SYSTEM_CALLS } from './disk.ts'
@@ -66,7 +66,7 @@ export interface FileStorage extends Storage {
  * Creates a Raft storage backed by plain files in a directory. `load` opens the directory, and
  * rejects with a {@link StorageError} if it is locked, corrupt or not a data directory.
  */
-export function fileStorage(options: FileStorageOptions): FileStorage & Closable {
+export function fileStorage(options: AllowUndefined<FileStorageOptions>): FileStorage & Closable {
   checkDirectoryOptions(options)
   warnUnknownOptions('fileStorage', options, [
     'location',

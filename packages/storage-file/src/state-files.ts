@@ -1,6 +1,12 @@
 import { mkdir, open, readdir, rename, stat } from 'node:fs/promises'
 import { join, resolve } from 'node:path'
-import { checkStateFileName, type Closable, RaftError, type StateFiles } from '@coracle/raft-core'
+import {
+  type AllowUndefined,
+  checkStateFileName,
+  type Closable,
+  RaftError,
+  type StateFiles,
+} from '@coracle/raft-core'
 import { checkBytes, checkInteger, warnUnknownOptions } from '@coracle/raft-core/checks'
 import { retryWhileBusy } from '@coracle/raft-core/internal'
 import { checkDirectoryOptions } from './arguments.ts'
@@ -27,7 +33,9 @@ export interface FileStateFilesOptions {
 }
 
 /** Creates directory-backed {@link StateFiles} for a durable state machine. */
-export function fileStateFiles(options: FileStateFilesOptions): StateFiles & Closable {
+export function fileStateFiles(
+  options: AllowUndefined<FileStateFilesOptions>,
+): StateFiles & Closable {
   checkDirectoryOptions(options)
   warnUnknownOptions('fileStateFiles', options, ['location', 'fsync', 'waitForSpace'])
   return new DirectoryFiles(resolve(options.location), options.fsync ?? true, options.waitForSpace)

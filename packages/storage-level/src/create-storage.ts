@@ -1,4 +1,4 @@
-import type { AsyncStorage, Closable } from '@coracle/raft-core'
+import type { AllowUndefined, AsyncStorage, Closable } from '@coracle/raft-core'
 import { LevelStorage } from './level-storage.ts'
 import { directoryOpener, type LevelStorageOptions } from './options.ts'
 import { type SharedLevelStorage, sharedStorage } from './shared/shared-storage.ts'
@@ -18,8 +18,10 @@ export interface LevelDbStorage extends AsyncStorage {
  * Creates a Raft storage backed by LevelDB. `load` opens the directory, and rejects with a
  * {@link StorageError} if it is locked, corrupt or not a data directory.
  */
-export function levelStorage(options: LevelStorageOptions): LevelDbStorage & Closable {
-  return new LevelStorage(directoryOpener('levelStorage', options, false))
+export function levelStorage(
+  options: AllowUndefined<LevelStorageOptions>,
+): LevelDbStorage & Closable {
+  return new LevelStorage(directoryOpener('levelStorage', options as LevelStorageOptions, false))
 }
 
 /**
@@ -30,6 +32,8 @@ export function levelStorage(options: LevelStorageOptions): LevelDbStorage & Clo
  * await using disk = sharedLevelStorage({ location: 'data' })
  * const storage = disk.group('room-7')
  */
-export function sharedLevelStorage(options: LevelStorageOptions): SharedLevelStorage {
-  return sharedStorage(directoryOpener('sharedLevelStorage', options, true))
+export function sharedLevelStorage(
+  options: AllowUndefined<LevelStorageOptions>,
+): SharedLevelStorage {
+  return sharedStorage(directoryOpener('sharedLevelStorage', options as LevelStorageOptions, true))
 }

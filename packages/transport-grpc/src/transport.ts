@@ -1,5 +1,5 @@
 /** The gRPC transport. A node sends on outbound connections and receives on inbound connections. */
-import type { Closable } from '@coracle/raft-core'
+import type { AllowUndefined, Closable } from '@coracle/raft-core'
 import { type NetworkTransport, outboundTls, peerTransport } from '@coracle/raft-core/transport'
 import { createSecureContext } from 'node:tls'
 import { Inbound } from './inbound.ts'
@@ -13,8 +13,10 @@ export type GrpcTransport = NetworkTransport<TlsMaterial>
  * Creates a gRPC transport, which starts listening when `start` is called. Throws a TypeError or
  * RangeError if an option is invalid.
  */
-export function grpcTransport(options: GrpcTransportOptions): GrpcTransport & Closable {
-  const resolved = resolveOptions(options)
+export function grpcTransport(
+  options: AllowUndefined<GrpcTransportOptions>,
+): GrpcTransport & Closable {
+  const resolved = resolveOptions(options as GrpcTransportOptions)
   return peerTransport<TlsMaterial>(resolved, {
     createInbound: (observers) => new Inbound(resolved, observers),
     createLink: ({ id, address }, reports) => new Link(id, address, resolved, reports),

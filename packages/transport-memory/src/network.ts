@@ -1,5 +1,6 @@
 /** The in-process network that connects memory transports. */
 import {
+  type AllowUndefined,
   type Closable,
   type Environment,
   type Message,
@@ -15,6 +16,7 @@ import {
   checkMethods,
   checkObject,
   checkString,
+  warnUnknownOptions,
   wrongType,
 } from '@coracle/raft-core/checks'
 import { type Delay, Faults, type Rule } from './faults.ts'
@@ -44,7 +46,7 @@ export interface MemoryNetwork {
    * Disconnects `a` and `b`. Drops all messages between them, including in-flight messages, and
    * aborts snapshot transfers. With `oneWay`, only messages from `a` to `b` are dropped.
    */
-  cut(a: NodeId, b: NodeId, options?: { readonly oneWay?: boolean }): void
+  cut(a: NodeId, b: NodeId, options?: { readonly oneWay?: boolean | undefined }): void
 
   /**
    * Partitions the network, so that nodes in different groups cannot communicate. Unlisted nodes
@@ -75,8 +77,11 @@ export interface ClosableMemoryNetwork extends MemoryNetwork {
 }
 
 /** Creates a network, initially without faults. */
-export function memoryNetwork(options: MemoryNetworkOptions = {}): ClosableMemoryNetwork {
+export function memoryNetwork(
+  options: AllowUndefined<MemoryNetworkOptions> = {},
+): ClosableMemoryNetwork {
   checkObject('options', options)
+  warnUnknownOptions('memoryNetwork', options, ['environment', 'maxQueuedMessages'])
   const maxQueuedMessages = options.maxQueuedMessages ?? 100_000
   checkInteger('maxQueuedMessages', maxQueuedMessages, 1)
   if (options.environment)
@@ -106,8 +111,9 @@ class Network implements ClosableMemoryNetwork, NetworkAccess {
     return new MemoryTransport(id, this)
   }
 
-  cut(a: NodeId, b: NodeId, options: { readonly oneWay?: boolean } = {}): void {
+  cut(a: NodeId, b: NodeId, options: { readonly oneWay?: boolean | undefined } = {}): void {
     checkGroup([a, b])
+    warnUnknownOptions('cut', options, ['oneWay'])
     this.faults.cut(a, b)
     if (options.oneWay !== true) this.faults.cut(b, a)
     // A snapshot transfer needs both directions, because the receiver acknowledges it.

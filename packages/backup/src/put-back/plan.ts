@@ -2,7 +2,13 @@
 import { type Bytes, type CallOptions, Code, type EtcdClient } from '@coracle/etcd-client'
 import { BACKUP_KEYS, TablesLayout } from '@coracle/etcd-protocol'
 import type { KeyValue, KvContents } from '@coracle/kv-state-machine'
-import { checkBytes, checkMethods, checkObject, checkOptional } from '@coracle/raft-core/checks'
+import {
+  checkBytes,
+  checkMethods,
+  checkObject,
+  checkOptional,
+  warnUnknownOptions,
+} from '@coracle/raft-core/checks'
 import { toLatin1 } from '../base/bytes.ts'
 import { BackupError } from '../base/error.ts'
 import { nullIf } from '../follow/source.ts'
@@ -91,6 +97,7 @@ export async function planPutBack(
   checkMethods('client', client, ['txn', 'pages'])
   checkMethods('state', state, ['snapshot'])
   checkObject('options', options)
+  warnUnknownOptions('planPutBack', options, ['prefix', 'allowStale', 'signal'])
   if (typeof options.prefix !== 'string') checkBytes('prefix', options.prefix)
   checkOptional(options, { allowStale: 'boolean' })
   const { signal, allowStale = false } = options
@@ -129,7 +136,10 @@ export async function planPutBack(
     changes: steps.map(({ key, type }) => ({ key, type })),
     databases: databases.map(toText),
     schedules: steps.length > 0 ? await findAffectedSchedules(client, saved, prefix, signal) : [],
-    apply: async (how = {}) => ({ revisionBefore: await new Writer(client, plan, how).run() }),
+    apply: async (how = {}) => {
+      warnUnknownOptions('apply', how, ['signal', 'count'])
+      return { revisionBefore: await new Writer(client, plan, how).run() }
+    },
   }
 }
 

@@ -2,7 +2,7 @@
 import { coordination, type Grant } from '@coracle/coordination'
 import type { CallOptions, EtcdClient } from '@coracle/etcd-client'
 import { BACKUP_KEYS } from '@coracle/etcd-protocol'
-import { checkMethods } from '@coracle/raft-core/checks'
+import { checkMethods, warnUnknownOptions } from '@coracle/raft-core/checks'
 import { openArchive } from '../archive/open.ts'
 import { type Clock, sleepOrThrow, within } from '../base/clock.ts'
 import { BackupError, describe } from '../base/error.ts'
@@ -112,7 +112,10 @@ function start(context: AgentContext): RunningBackup {
     // Bound the wait, because a hung file system call cannot be aborted.
     await waitAtMost(context.clock, ABORT_WAIT_MS, ended)
   }
-  const saved: RunningBackup['saved'] = ({ signal } = {}) => untilSaved(context, stopped, signal)
+  const saved: RunningBackup['saved'] = (options = {}) => {
+    warnUnknownOptions('saved', options, ['signal'])
+    return untilSaved(context, stopped, options.signal)
+  }
   return { stopped, saved, close, [Symbol.asyncDispose]: close }
 }
 

@@ -117,8 +117,7 @@ async function start<Result>(
       onWarning: () => {},
       onSnapshotFailure: (message) =>
         settings.log({ level: 'warn', type: 'snapshot-failed', message }),
-      onStateMachineMistake: (message) =>
-        settings.log({ level: 'warn', type: 'state-machine-mistake', message }),
+      onMistake: (message) => settings.log({ level: 'warn', type: 'mistake', message }),
       maySendProposals: hooks?.maySendProposals,
       signal,
     }),

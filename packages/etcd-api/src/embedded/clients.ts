@@ -3,8 +3,14 @@
  * test-controlled clock.
  */
 import type { ClientOptions } from '@coracle/etcd-client'
-import { type Carrier, type Connection, NotSentError } from '@coracle/etcd-client/carrier'
+import {
+  type Carrier,
+  CLIENT_OPTIONS,
+  type Connection,
+  NotSentError,
+} from '@coracle/etcd-client/carrier'
 import type { Environment } from '@coracle/raft-core'
+import { warnUnknownOptions } from '@coracle/raft-core/checks'
 import { stopped } from '../protocol/errors.ts'
 import { type InProcessClient, inProcessClient } from '../server/in-process/client.ts'
 import type { Member } from './member.ts'
@@ -27,6 +33,7 @@ export class Clients {
   }
 
   connect(slots: readonly MemberSlot[], options: ClientOptions = {}): InProcessClient {
+    warnUnknownOptions('connect', { ...options }, CLIENT_OPTIONS)
     return inProcessClient(this.#carrier(slots), { ...options, environment: this.#clock })
   }
 

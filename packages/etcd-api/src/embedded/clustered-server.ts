@@ -19,6 +19,7 @@ import { etcdMetrics } from '../services/metrics/etcd-metrics.ts'
 import { memberIdOf } from '../protocol/ids.ts'
 import { embeddedAccess } from '../server/http/access-control.ts'
 import { type EtcdServerOptions, type RunningEtcdServer, serveEtcd } from '../server/server.ts'
+import { warnUnknownServerOptions } from '../services/options/unknown-options.ts'
 import { Clients } from './clients.ts'
 import type { Controls } from './controls.ts'
 import { checkEmbedded, type EmbeddedOptions, type Member, publish } from './member.ts'
@@ -95,6 +96,7 @@ export async function startClusteredServer<Started extends StartedMember>(
   options: ClusteredServerOptions<Started>,
 ): Promise<ClusteredServer<Started>> {
   checkEmbedded(options)
+  warnUnknownServerOptions('startServer', options, ['parts'])
   const { cluster, listen = [], parts, ...rest } = options
   const others = omitUndefined(rest)
   checkFunction('cluster', cluster)

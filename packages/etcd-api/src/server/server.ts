@@ -13,6 +13,7 @@ import {
 } from '@coracle/grpc-server'
 import { type TaskScheduler, taskScheduler } from '@coracle/kv-state-machine'
 import { checkArray, checkOptional, emitWarning } from '@coracle/raft-core/checks'
+import { warnUnknownServerOptions } from '../services/options/unknown-options.ts'
 import { InFlightCalls } from './in-process/in-flight-calls.ts'
 import { type InProcessClient, inProcessClient } from './in-process/client.ts'
 import { InProcessTransport } from './in-process/in-process-transport.ts'
@@ -156,6 +157,7 @@ const GRPC_OVERHEAD_BYTES = 512 * 1024
 export async function etcdServer(options: EtcdServerOptions): Promise<RunningEtcdServer> {
   checkArray('listen', options?.listen)
   if (options.listen.length === 0) throw new RangeError('listen must have at least one address')
+  warnUnknownServerOptions('etcdServer', options)
   return serveEtcd(options)
 }
 

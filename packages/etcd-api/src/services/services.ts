@@ -42,6 +42,7 @@ import { serverMetrics } from './metrics/server-metrics.ts'
 import { workMetrics } from './metrics/work-metrics.ts'
 import { migrationService } from './migration/migration-service.ts'
 import { type EtcdServicesOptions, resolveOptions } from './options/options.ts'
+import { warnUnknownServerOptions } from './options/unknown-options.ts'
 import { watchService } from './watch/watch-service.ts'
 import type { WatchSession } from './watch/watch-session.ts'
 
@@ -75,6 +76,7 @@ export interface EtcdServices extends AsyncDisposable {
  * is invalid.
  */
 export function createEtcdServices(options: EtcdServicesOptions): EtcdServices & Closable {
+  warnUnknownServerOptions('createEtcdServices', options)
   return memberServices(options)
 }
 

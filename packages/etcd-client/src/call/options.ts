@@ -97,6 +97,7 @@ export interface ClientOptions {
   readonly trace?: ((event: ClientEvent) => void) | undefined
 }
 
+/** @internal */
 export const CLIENT_OPTIONS: readonly (keyof ClientOptions)[] = [
   'namespace',
   'user',

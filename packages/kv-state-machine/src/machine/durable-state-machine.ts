@@ -1,4 +1,5 @@
 import {
+  type AllowUndefined,
   type Closable,
   type Command,
   type DurableStateMachine,
@@ -87,7 +88,7 @@ export interface DurableKvStateMachineOptions extends KvStateMachineOptions {
  */
 export function durableKvStateMachine(
   files: StateFiles,
-  options: DurableKvStateMachineOptions = {},
+  options: AllowUndefined<DurableKvStateMachineOptions> = {},
 ): DurableKvStateMachine & Closable {
   checkMethods('files', files, ['names', 'write', 'read', 'readNow', 'remove'])
   checkObject('options', options)
@@ -117,7 +118,7 @@ export function durableKvStateMachine(
     isCompacted: (sequence): boolean => parts.state.store.isCompacted(sequence),
   })
   const checkpoints = new Checkpoints(disk, { cacheBytes, fileBytes }, KV_STATE_CODEC)
-  const parts = createParts(options, checkpoints)
+  const parts = createParts(options as DurableKvStateMachineOptions, checkpoints)
   return new DurableKvMachine(
     parts,
     checkpoints,

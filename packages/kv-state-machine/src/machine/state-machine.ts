@@ -1,4 +1,4 @@
-import type { Command } from '@coracle/raft-core'
+import type { AllowUndefined, Command } from '@coracle/raft-core'
 import { checkFunction, checkMethods, warnUnknownOptions } from '@coracle/raft-core/checks'
 import { type Access, accessOf } from '../auth/auth-access.ts'
 import { BytePool } from '../bytes/byte-pool.ts'
@@ -33,8 +33,10 @@ import { allPairs } from './reads.ts'
 import type { WorkObserver } from './work-observers.ts'
 
 /** Creates an in-memory key-value store with etcd's semantics. */
-export function kvStateMachine(options: KvStateMachineOptions = {}): KvStateMachine {
-  const machine = new KvMachine(createParts(options))
+export function kvStateMachine(
+  options: AllowUndefined<KvStateMachineOptions> = {},
+): KvStateMachine {
+  const machine = new KvMachine(createParts(options as KvStateMachineOptions))
   warnUnknownOptions('kvStateMachine', options, MACHINE_OPTIONS)
   return machine
 }

@@ -1,3 +1,5 @@
+import { warnUnknownOptions } from '@coracle/raft-core/checks'
+
 /** Auto-compaction options. */
 
 /** History retention policy, by time or by number of revisions. */
@@ -25,6 +27,16 @@ export function checkAutoCompaction(policy: AutoCompaction): void {
     checkRetention('retentionMs', policy.retentionMs, CHECKS_PER_RETENTION)
   else if (policy?.mode === 'revision') checkRetention('retention', policy.retention, 1)
   else throw new TypeError("autoCompaction.mode must be 'periodic' or 'revision'")
+}
+
+/** @internal */
+export function warnUnknownCompactionOptions(
+  policy: AutoCompaction,
+  warn?: (message: string) => void,
+): void {
+  if (policy.mode === 'revision')
+    warnUnknownOptions('autoCompaction', policy, ['mode', 'retention'], warn)
+  else warnUnknownOptions('autoCompaction', policy, ['mode', 'retentionMs', 'unlessFromEtcd'], warn)
 }
 
 function checkRetention(name: string, value: number, minimum: number): void {

@@ -1,4 +1,5 @@
 import {
+  type AllowUndefined,
   type NodeOptions,
   RaftError,
   resolveOptions,
@@ -19,7 +20,11 @@ import {
   warnUnknownOptions,
 } from '@coracle/raft-core/checks'
 import { kvStateMachine } from '../machine/state-machine.ts'
-import { type AutoCompaction, checkAutoCompaction } from '../maintenance/compaction-policy.ts'
+import {
+  type AutoCompaction,
+  checkAutoCompaction,
+  warnUnknownCompactionOptions,
+} from '../maintenance/compaction-policy.ts'
 import { bumpIfRecovered } from '../recovery/bump-revision.ts'
 import { warnOfReusedRevisions } from '../recovery/checked-term.ts'
 import type {
@@ -57,7 +62,7 @@ type MemberOptions<Member extends KvClusterMember> = Omit<
  * })
  */
 export function startKvStore<Member extends KvClusterMember>(
-  options: MemberOptions<Member>,
+  options: AllowUndefined<MemberOptions<Member>>,
 ): Promise<ClusteredKvStore<Member> & Pick<RunningKvStore, 'metrics'>>
 /**
  * Starts a Raft node with a key-value state machine, and returns a typed API for it. Lease expiry
@@ -71,12 +76,14 @@ export function startKvStore<Member extends KvClusterMember>(
  * await using kv = await startKvStore({ id, membership, storage, transport })
  * await kv.put('greeting', 'hello')
  */
-export function startKvStore(options: StartKvStoreOptions): Promise<RunningKvStore>
+export function startKvStore(options: AllowUndefined<StartKvStoreOptions>): Promise<RunningKvStore>
 export async function startKvStore(
-  options: StartKvStoreOptions | MemberOptions<KvClusterMember>,
+  options: AllowUndefined<StartKvStoreOptions | MemberOptions<KvClusterMember>>,
 ): Promise<RunningKvStore | ClusteredKvStore<KvClusterMember>> {
   checkObject('options', options)
-  return await (isClustered(options) ? startOnMember(options) : startOnNode(options))
+  return await (isClustered(options)
+    ? startOnMember(options)
+    : startOnNode(options as StartKvStoreOptions))
 }
 
 function isClustered(
@@ -93,7 +100,7 @@ async function startOnNode(options: StartKvStoreOptions): Promise<RunningKvStore
   const { warn, report } = nodeWarnings(options)
   const known = warnUnknownOptions('startKvStore', options, names, warn)
   const { autoCompaction: _, quotaBackendBytes: __, ...nodeOptions } = known
-  const parts = prepare(options)
+  const parts = prepare(options, warn)
   const resolved = resolveOptions(nodeOptions)
   const maxPendingWrites = resolved.maxPendingProposals
   const node = await startNode({
@@ -133,7 +140,8 @@ async function startOnMember<Member extends KvClusterMember>(
     throw new TypeError(
       `${describeUnknownOption(unknown, CLUSTERED_OPTIONS)} (with cluster, pass the node's options to startMember)`,
     )
-  const parts = prepare(options)
+  const { warn, report } = nodeWarnings({})
+  const parts = prepare(options, warn)
   const { environment } = options
   const member = await options.cluster({
     stateMachine: parts.cooperative,
@@ -144,7 +152,6 @@ async function startOnMember<Member extends KvClusterMember>(
     const { node } = member
     const resolved = await node.reconfigure({})
     const maxPendingWrites = Math.max(1, resolved.maxPendingProposals - MAINTENANCE_PROPOSALS)
-    const { warn, report } = nodeWarnings({})
     const store = createStore(
       { ...parts, ...timingOf(resolved), node, maxPendingWrites, report },
       member,
@@ -160,11 +167,15 @@ async function startOnMember<Member extends KvClusterMember>(
 /** Validates the store's own options, and prepares the state machine for a node. */
 function prepare(
   options: Omit<MemberOptions<never>, 'cluster'>,
+  warn: (message: string) => void,
 ): Omit<StoreParts, 'node' | 'maxPendingWrites' | 'report' | keyof ReturnType<typeof timingOf>> {
   const { stateMachine = kvStateMachine() } = options
   const { autoCompaction = DEFAULT_COMPACTION, quotaBackendBytes = 0 } = options
   checkMethods('stateMachine', stateMachine, ['cooperative', 'watchStream', 'followLeases'])
-  if (autoCompaction !== false) checkAutoCompaction(autoCompaction)
+  if (autoCompaction !== false) {
+    checkAutoCompaction(autoCompaction)
+    warnUnknownCompactionOptions(autoCompaction, warn)
+  }
   checkInteger('quotaBackendBytes', quotaBackendBytes)
   // Revisions stop advancing at the quota, so only periodic compaction can free space.
   if (quotaBackendBytes > 0 && (autoCompaction === false || autoCompaction.mode !== 'periodic'))

@@ -1,5 +1,7 @@
 import { checkBytes, checkInteger } from '../checks.ts'
 import { joined } from '../joined.ts'
+import type { AllowUndefined } from '../types.ts'
+import { warnUnknownOptions } from '../warnings.ts'
 import type { Closable } from './closable.ts'
 import { RaftError } from '../errors.ts'
 import { checkStateFileName, type StateFiles } from './state-files.ts'
@@ -30,13 +32,16 @@ export interface MemoryStateDiskOptions {
 }
 
 /** Creates an in-memory disk for testing restarts and crashes of a durable state machine. */
-export function memoryStateDisk({ sync }: MemoryStateDiskOptions = {}): MemoryStateDisk {
+export function memoryStateDisk(
+  options: AllowUndefined<MemoryStateDiskOptions> = {},
+): MemoryStateDisk {
+  warnUnknownOptions('memoryStateDisk', options, ['sync'])
   const files = new Map<string, Uint8Array>()
   let current: MemoryStateFiles | null = null
   return {
     open() {
       current?.crash()
-      current = new MemoryStateFiles(files, sync ?? null)
+      current = new MemoryStateFiles(files, options.sync ?? null)
       return current
     },
     crash() {

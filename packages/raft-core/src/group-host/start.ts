@@ -1,4 +1,5 @@
 import { wrongType } from '../checks.ts'
+import type { AllowUndefined } from '../types.ts'
 import { checkHostOptions, processesFrom } from './calls/arguments.ts'
 import { methodsOf } from './api/methods.ts'
 import type { GroupHostOptions, HostedGroup, RunningGroupHost } from './contract.ts'
@@ -21,8 +22,9 @@ import { findOwner } from './replicas/stored-records.ts'
  * const room = await host.create('room-7', ['a', 'b', 'c'])
  */
 export async function startGroupHost<Group extends HostedGroup>(
-  options: GroupHostOptions<Group>,
+  given: AllowUndefined<GroupHostOptions<Group>>,
 ): Promise<RunningGroupHost<Group>> {
+  const options = given as GroupHostOptions<Group>
   const warn = checkHostOptions(options)
   const { disk } = options
   const catalog = disk?.catalog

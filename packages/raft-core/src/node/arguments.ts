@@ -23,6 +23,7 @@ import {
   type NodeId,
   type Peer,
 } from '../types.ts'
+import { type Warn, warnUnknownOptions } from '../warnings.ts'
 import type { Waiting } from './requests.ts'
 
 const MAX_ID_BYTES = 255
@@ -32,6 +33,21 @@ export function checkWaiting(options: Waiting): void {
   checkObject('options', options)
   if ('aborted' in options) throw wrongType('options', '{ signal }', options)
   checkSignal('signal', options.signal)
+}
+
+const MORE_CALL_OPTIONS: Readonly<Record<string, readonly string[]>> = {
+  changeMembership: ['expectedIndex', 'force', 'isWanted'],
+  backup: ['consistency', 'mayStall', 'encode'],
+}
+
+/**
+ * Warns about the unknown options of a method. Too slow for `propose` and `read`.
+ *
+ * @internal
+ */
+export function warnUnknownCallOptions(method: string, options: unknown, warn?: Warn): void {
+  const known = ['signal', ...(MORE_CALL_OPTIONS[method] ?? [])]
+  warnUnknownOptions<Record<string, unknown>>(method, Object(options), known, warn)
 }
 
 export function checkStorage(storage: Storage): void {

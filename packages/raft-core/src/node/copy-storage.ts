@@ -1,5 +1,6 @@
 import type { Storage, Stored } from '../contracts/storage.ts'
 import { assert, RaftError } from '../errors.ts'
+import { warnUnknownOptions } from '../warnings.ts'
 import { checkStorage, checkWaiting } from './arguments.ts'
 import { checkComplete, INCOMPLETE_COPY } from './owner.ts'
 import type { Waiting } from './requests.ts'
@@ -44,6 +45,7 @@ export async function copyStorage(
   checkStorage(from)
   checkStorage(to)
   checkWaiting(options)
+  warnUnknownOptions('copyStorage', options, ['signal'])
   if (from === to) throw new TypeError('the source and the target must be different storages')
   const signal = options.signal ?? new AbortController().signal
   signal.throwIfAborted()

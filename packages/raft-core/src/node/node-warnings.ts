@@ -3,7 +3,7 @@ import type { Transport } from '../contracts/transport.ts'
 import { emitWarning, inGroup, type Warn } from '../warnings.ts'
 
 /** The groups of a process share a limit for each kind, so a frequent kind cannot hide another. */
-type Problem = 'failure' | 'state-machine' | 'progress' | 'replication' | 'quota'
+type Problem = 'failure' | 'state-machine' | 'progress' | 'replication' | 'quota' | 'option'
 
 /** Warns about a problem. Never throws, so that a warning cannot turn a problem into an outage. */
 export type Report = (problem: Problem, message: string) => void
@@ -24,14 +24,14 @@ export function nodeWarnings(options: {
   readonly transport?: Transport
   readonly onWarning?: Warn | undefined
   readonly onSnapshotFailure?: Warn | undefined
-  readonly onStateMachineMistake?: Warn | undefined
+  readonly onMistake?: Warn | undefined
 }): NodeWarnings {
-  const { onWarning, onStateMachineMistake } = options
+  const { onWarning, onMistake } = options
   const group = options.transport?.raftGroup
   const emit =
     typeof onWarning === 'function' ? warnOnRejection('onWarning', onWarning) : emitWarning
   function send(kind: Problem | 'configuration' | 'snapshot', message: string): void {
-    if (kind === 'state-machine' && onStateMachineMistake) onStateMachineMistake(message)
+    if ((kind === 'state-machine' || kind === 'option') && onMistake) onMistake(message)
     else if (group === undefined) emit(message)
     else if (group.limitWarning === undefined) emit(inGroup(group.name, message))
     else group.limitWarning(kind, inGroup(group.name, message), emit)

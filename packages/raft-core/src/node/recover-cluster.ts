@@ -10,6 +10,7 @@ import { removedFrom } from '../protocol/next-membership.ts'
 import { Raft } from '../protocol/raft.ts'
 import { RECOVERY_TERM_STEP } from '../protocol/removal.ts'
 import {
+  type AllowUndefined,
   bootstrapMembership,
   type ClusterId,
   type Entry,
@@ -19,6 +20,7 @@ import {
   type Peer,
   type Position,
 } from '../types.ts'
+import { warnUnknownOptions } from '../warnings.ts'
 import { wrapStorage } from '../wrap.ts'
 import { checkStorage, idFrom, peersFrom } from './arguments.ts'
 import { createFirstEntries, type FirstCommands } from './first-commands.ts'
@@ -113,10 +115,19 @@ export interface Recovery {
  */
 export async function recoverCluster(
   storage: Storage,
-  options: RecoveryOptions,
+  options: AllowUndefined<RecoveryOptions>,
 ): Promise<Recovery> {
   checkStorage(storage)
   checkObject('options', options)
+  warnUnknownOptions('recoverCluster', options, [
+    'id',
+    'members',
+    'commitUncertain',
+    'stateMachine',
+    'firstCommands',
+    'acceptsNonMember',
+    'newClusterId',
+  ])
   idFrom('id', options.id)
   peersFrom('members', options.members)
   checkOptional(options, { commitUncertain: 'boolean', firstCommands: 'function' })
@@ -131,7 +142,7 @@ export async function recoverCluster(
   const survivor = restoreProtocol({ ...stored, snapshot }, id)
   const { append } = survivor.effects()
   const previous = survivor.membership
-  check(survivor, options)
+  check(survivor, options as RecoveryOptions)
   const membership = recoveredMembership(previous, options.members)
   const position = { term: survivor.term + RECOVERY_TERM_STEP, index: survivor.lastIndex + 1 }
   // The survivor votes for itself, so that no other node can win this term.

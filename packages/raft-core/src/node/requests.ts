@@ -6,7 +6,7 @@ export interface Waiting {
   /**
    * Aborting this signal rejects the call with the abort reason. The request may still take effect.
    */
-  readonly signal?: AbortSignal
+  readonly signal?: AbortSignal | undefined
 }
 
 export interface ProposeOptions extends Waiting {
@@ -16,7 +16,7 @@ export interface ProposeOptions extends Waiting {
    * proposal rejects with that error, and may still take effect. The callback has less overhead than
    * `signal`, but cancellation is not immediate.
    */
-  readonly isWanted?: () => boolean
+  readonly isWanted?: (() => boolean) | undefined
   /**
    * Lets a small command, such as a lease renewal, overtake the commands that this node is still
    * sending. From then on, the node also paces its other commands.
@@ -41,7 +41,7 @@ export interface ProposeOptions extends Waiting {
 
 export interface ReadOptions extends Waiting {
   /** The consistency level. Default `linearizable`. */
-  readonly consistency?: Consistency
+  readonly consistency?: Consistency | undefined
 }
 
 /** The options of `backup`. With `consistency: { maxLagMs: Infinity }`, it needs no quorum, but may be stale. */
@@ -73,12 +73,12 @@ export interface Applied<Result> {
 /** The options of `changeMembership`. */
 export interface MembershipChangeOptions extends Waiting {
   /** Rejects the change unless this value equals the current `membershipIndex`. */
-  readonly expectedIndex?: LogIndex
+  readonly expectedIndex?: LogIndex | undefined
   /**
    * Removes or demotes a voter even if a majority of the remaining voters does not respond. The
    * cluster is then unavailable until such a majority is running. Default false.
    */
-  readonly force?: boolean
+  readonly force?: boolean | undefined
   /**
    * Called just before the change is appended. If it returns false, the change is dropped.
    *

@@ -3,6 +3,7 @@ import { type Environment, systemEnvironment } from '../environment.ts'
 import { RaftError } from '../errors.ts'
 import type { Term } from '../types.ts'
 import { AbortScope, sleep } from '../waiting.ts'
+import { warnUnknownOptions } from '../warnings.ts'
 import { checkWaiting } from './arguments.ts'
 import type { RaftNode } from './node.ts'
 import type { ReadOptions } from './requests.ts'
@@ -13,7 +14,7 @@ const READ_RETRY_MS = 100
 
 export interface LeaderTaskOptions {
   /** Aborts the running task, and prevents later ones. The call then resolves. */
-  readonly signal?: AbortSignal
+  readonly signal?: AbortSignal | undefined
   /** Provides the timer for retries. Defaults to the system environment. */
   readonly environment?: Environment | undefined
 }
@@ -38,6 +39,7 @@ export async function runWhileLeader(
   checkMethods('node', node, ['watch', 'status', 'read'])
   checkFunction('task', task)
   checkWaiting(options)
+  warnUnknownOptions('runWhileLeader', options, ['signal', 'environment'])
   const { environment = systemEnvironment() } = options
   for await (const { role, term } of watchUntil(node, options.signal)) {
     if (role !== 'leader') continue

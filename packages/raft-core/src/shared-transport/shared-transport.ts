@@ -10,7 +10,7 @@ import type { StartOptions } from '../node/node.ts'
 import { SharedBudget, type SharedBudgets } from '../node/shared-budget.ts'
 import type { NodeOptions } from '../options.ts'
 import { resolveNumbers } from '../transport/options.ts'
-import type { NodeId, Peer } from '../types.ts'
+import type { AllowUndefined, NodeId, Peer } from '../types.ts'
 import { emitWarning, type Warn, warningLimit, warnUnknownOptions } from '../warnings.ts'
 import { Dispatcher, type Listener, type StoppedGroup } from './dispatcher.ts'
 import { GroupTransport, type SharedState } from './group-transport.ts'
@@ -113,7 +113,7 @@ const NODE_LIMITS: Partial<NodeOptions> = {
  */
 export function sharedTransport(
   transport: Transport,
-  options: SharedTransportOptions = {},
+  options: AllowUndefined<SharedTransportOptions> = {},
 ): SharedTransport {
   checkMethods('transport', transport, ['start', 'setPeers', 'send', 'sendSnapshot'])
   checkObject('options', options)
@@ -126,7 +126,7 @@ export function sharedTransport(
   const onContact: Listener['onContact'] = ({ name, from, mayCreate, generation }) => {
     if (generation === 0) onStopped({ name, from, mayCreate })
   }
-  return share(transport, options, { onContact }, warn).network
+  return share(transport, options as SharedTransportOptions, { onContact }, warn).network
 }
 
 /** A shared transport, and the internals that a group host uses. */

@@ -4,7 +4,7 @@ import { checkObject, checkOptional, checkString } from '../checks.ts'
 import { systemEnvironment } from '../environment.ts'
 import type { TransportEvent } from '../trace.ts'
 import type { NodeId } from '../types.ts'
-import { emitWarning } from '../warnings.ts'
+import { emitWarning, warnUnknownOptions } from '../warnings.ts'
 import { ConnectionWarnings } from './connection-warnings.ts'
 import { type Listening, type ListeningPlace, placesToListen } from './places.ts'
 
@@ -117,6 +117,7 @@ export function resolveNetworkOptions<Tls extends object>(
   // Validate `mixed.listen`, because a typo would otherwise silently disable TLS on the listener.
   if (mixed !== null && mixed.listen !== 'plain' && mixed.listen !== 'tls')
     throw new TypeError("mixed must be { listen: 'plain' } or { listen: 'tls' }")
+  if (mixed !== null) warnUnknownOptions('mixed', mixed, ['listen'])
   const listen = placesToListen(options.listen, { tls, mixed })
   const numbers = resolveNumbers(options, NUMBERS)
   if (numbers.maxReconnectMs < numbers.minReconnectMs)

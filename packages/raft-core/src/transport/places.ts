@@ -11,7 +11,9 @@ export type Listening = Place & {
 /** An endpoint to listen on, with an explicit TLS setting. */
 export type ListeningPlace = Place & { readonly secure: boolean }
 
-const LISTEN_OPTIONS = ['host', 'port', 'path', 'secure']
+/** These options are passed on to Node. */
+const NODE_LISTEN_OPTIONS = ['backlog', 'ipv6Only', 'readableAll', 'writableAll', 'reusePort']
+const LISTEN_OPTIONS = ['host', 'port', 'path', 'secure', ...NODE_LISTEN_OPTIONS]
 
 /** The TLS settings of a node. */
 export interface Security {
@@ -51,9 +53,7 @@ function checkPlace(place: Listening): void {
   if (typeof path !== 'string' && typeof port !== 'number' && typeof port !== 'string')
     throw wrongType('listen', '{ host, port } or { path }', place)
   checkOptional({ host, secure: place.secure }, { host: 'string', secure: 'boolean' })
-  // Without `host`, the node listens on every interface.
-  if (host === undefined)
-    warnUnknownOptions('listen', place as Record<string, unknown>, LISTEN_OPTIONS)
+  warnUnknownOptions('listen', place as Record<string, unknown>, LISTEN_OPTIONS)
 }
 
 /**

@@ -1,9 +1,10 @@
 /** Rules for the TLS options that the network transports share. */
-import { checkOptional, omitUndefined, warnUnknownOptions } from '../checks.ts'
+import { checkOptional, omitUndefined } from '../checks.ts'
 import { emitWarning } from '../warnings.ts'
 import { guardIdentityCheck } from './callbacks.ts'
 import { type Certificate, checkHostIdentity } from './host-identity.ts'
 import type { Security } from './places.ts'
+import { warnUnknownTlsOptions } from './tls-option-names.ts'
 
 type IdentityCheck = typeof checkHostIdentity
 
@@ -33,20 +34,16 @@ export interface PeerTls extends KeyPair {
     Pick<PeerTls, 'rejectUnauthorized' | 'servername' | 'checkServerIdentity'>
 }
 
-/** The options whose absence silently weakens the checks. */
-const SECURITY_OPTIONS = ['checkCaller', 'checkServerIdentity', 'verifyCallerHost', 'whenCalling']
+const OWN_OPTIONS = ['checkCaller', 'explain', 'verifyCallerHost', 'whenCalling']
 const PEM_OPTIONS = ['key', 'cert', 'ca'] as const
-
-/** Names that resemble the options above. Other names are passed to Node, which has many more. */
-const OWN_NAME = /^(?:check|verify|when)|^(?:key|cert|certificate|ca)s?(?:file|path)?$/i
 
 /** Throws a TypeError that names the invalid option, and warns about misspelled options. */
 export function checkTlsTypes(tls: PeerTls): void {
   checkOptional(tls, { checkCaller: 'function', explain: 'function', verifyCallerHost: 'boolean' })
   if (tls.verifyCallerHost === true && tls.requestCert === false)
     throw new RangeError('verifyCallerHost needs a certificate: remove requestCert: false')
-  const own = Object.entries(tls).filter(([name]) => OWN_NAME.test(name))
-  warnUnknownOptions('tls', Object.fromEntries(own), [...SECURITY_OPTIONS, ...PEM_OPTIONS])
+  warnUnknownTlsOptions('tls', tls, OWN_OPTIONS)
+  warnUnknownTlsOptions('tls.whenCalling', tls.whenCalling ?? {})
   for (const name of PEM_OPTIONS)
     if ([tls[name]].flat().some(isNotPem))
       emitWarning(`tls.${name} is not in PEM format: pass the contents of the file, not its path`)

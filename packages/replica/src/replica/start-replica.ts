@@ -1,5 +1,5 @@
 import { loggedDiskSpace, startMember } from '@coracle/cluster'
-import type { Waiting } from '@coracle/raft-core'
+import type { AllowUndefined, Waiting } from '@coracle/raft-core'
 import { callsOf } from '../calls.ts'
 import { LocalState } from '../local/local-state.ts'
 import { type Machine, Versions } from '../machine.ts'
@@ -25,11 +25,11 @@ import { Runtime } from './runtime.ts'
  */
 export async function startReplica<State extends object, Own>(
   machine: Machine<State, Own>,
-  options: ReplicaOptions,
+  options: AllowUndefined<ReplicaOptions>,
 ): Promise<RunningReplica<State, Own>> {
   const versions = new Versions(machine)
   const newest = versions.get(versions.newest)
-  const { settings, cluster } = resolveSettings({ ...options })
+  const { settings, cluster } = resolveSettings({ ...options } as ReplicaOptions)
   const local = new LocalState(versions, describeRelease(versions, settings), settings)
   const space = loggedDiskSpace(settings.log)
   const member = await startMember({

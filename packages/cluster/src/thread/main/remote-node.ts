@@ -7,7 +7,12 @@ import type {
   StartedNode,
   Term,
 } from '@coracle/raft-core'
-import { checkWaiting, stoppedStatus, Watchers } from '@coracle/raft-core/internal'
+import {
+  checkWaiting,
+  stoppedStatus,
+  warnUnknownCallOptions,
+  Watchers,
+} from '@coracle/raft-core/internal'
 import { checkBytes } from '@coracle/raft-core/checks'
 import { succeeds } from '../../member/context.ts'
 import type { NodeOperation, ToWorker } from '../shared/calls.ts'
@@ -66,6 +71,7 @@ export function remoteNode<Result>(parts: Parts<Result>): StartedNode<Result> {
     waiting: MembershipChangeOptions = {},
   ): Promise<Value> =>
     requests.run('operations', waiting, (signal) => {
+      warnUnknownCallOptions(name, waiting)
       const { expectedIndex, force } = waiting
       const call = clone(`an argument of ${name}`, {
         name,
@@ -97,11 +103,13 @@ export function remoteNode<Result>(parts: Parts<Result>): StartedNode<Result> {
       }),
     readLog: (from) => requests.run('operations', {}, () => worker.call('readLog', from)),
     snapshot: (waiting = {}) =>
-      requests.run('operations', waiting, (signal) =>
-        worker.call('snapshot', machine.appliedIndex, signal),
-      ),
+      requests.run('operations', waiting, (signal) => {
+        warnUnknownCallOptions('snapshot', waiting)
+        return worker.call('snapshot', machine.appliedIndex, signal)
+      }),
     reconfigure: (changes, waiting = {}) =>
       requests.run('operations', waiting, async (signal) => {
+        warnUnknownCallOptions('reconfigure', waiting)
         requests.options = await worker.call('reconfigure', clone('changes', changes), signal)
         return { ...requests.options }
       }),
@@ -113,6 +121,7 @@ export function remoteNode<Result>(parts: Parts<Result>): StartedNode<Result> {
     status,
     watch(waiting = {}) {
       checkWaiting(waiting)
+      warnUnknownCallOptions('watch', waiting)
       return watchers.watch(status, waiting)
     },
     stopped,

@@ -42,8 +42,7 @@ export async function startInWorker<Result>(
   const lifetime = new Lifetime(settings.environment)
   const { worker, thread, stopped } = connect(lifetime)
   const streams = lifetime.own(new Streams(worker))
-  const warn = (message: string): void =>
-    settings.log({ level: 'warn', type: 'state-machine-mistake', message })
+  const warn = (message: string): void => settings.log({ level: 'warn', type: 'mistake', message })
   const machine = lifetime.own(new StateMachineHost(stateMachine, worker, streams, warn))
   lifetime.own(thread)
   const space = openSpace(options, settings, lifetime)

@@ -6,7 +6,6 @@ import {
   type LogIndex,
   type StateMachine,
   type Term,
-  type Waiting,
 } from '@coracle/raft-core'
 import { ApplyMonitor, checkResults, noteRestored, withEntries } from '@coracle/raft-core/internal'
 import type { MainCalls, ToWorker } from '../shared/calls.ts'
@@ -118,9 +117,11 @@ export class StateMachineHost<Result> implements AsyncDisposable {
       base: machine.snapshotBase && new Uint8Array(machine.snapshotBase()),
     })
     this.#worker.serve({
-      loadSnapshot: (_, waiting) => withBase(machine.loadSnapshot(waiting as Required<Waiting>)),
-      persist: (meta, waiting) => withBase(machine.persist(meta, waiting as Required<Waiting>)),
-      adopt: (_, waiting) => withBase(machine.adopt(waiting as Required<Waiting>)),
+      loadSnapshot: (_, waiting) =>
+        withBase(machine.loadSnapshot(waiting as { readonly signal: AbortSignal })),
+      persist: (meta, waiting) =>
+        withBase(machine.persist(meta, waiting as { readonly signal: AbortSignal })),
+      adopt: (_, waiting) => withBase(machine.adopt(waiting as { readonly signal: AbortSignal })),
       writeSnapshot: ({ meta, stream }) =>
         withBase(machine.writeSnapshot(meta, streams.open(stream))),
       readSnapshot: async (base) => {

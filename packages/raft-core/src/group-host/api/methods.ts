@@ -7,7 +7,7 @@ import { withBackup } from '../../node/backup/restore.ts'
 import type { Waiting } from '../../node/requests.ts'
 import { checkGroupName } from '../../shared-transport/packets.ts'
 import { AbortScope, unlessAborted } from '../../waiting.ts'
-import { inGroup, namesGroup } from '../../warnings.ts'
+import { inGroup, namesGroup, type Warn, warnUnknownOptions } from '../../warnings.ts'
 import type { HostedGroup, RunningGroupHost } from '../contract.ts'
 import type { Host } from '../host.ts'
 import {
@@ -30,6 +30,7 @@ import { statusOf } from './status.ts'
 
 export function methodsOf<Group extends HostedGroup>(host: Host<Group>): RunningGroupHost<Group> {
   const { id, replicas, moves, unloading } = host
+  const warn = optionWarning(host)
 
   async function get(operation: Operation<Group>): Promise<Group | undefined> {
     const { name } = operation
@@ -45,6 +46,7 @@ export function methodsOf<Group extends HostedGroup>(host: Host<Group>): Running
     id,
     create: (name, members, waiting = {}) =>
       run(host, name, waiting, (operation) => {
+        warnUnknownOptions('create', waiting, ['signal'], warn)
         if (!membersFrom(members).includes(id))
           throw new RangeError(`members must list distinct processes, including this one (${id})`)
         const founders = members.map((member) =>
@@ -65,15 +67,20 @@ export function methodsOf<Group extends HostedGroup>(host: Host<Group>): Running
       ...replicas.unloaded.names(),
     ],
     move: (name, move, how = {}) =>
-      run(host, name, how, (operation) =>
-        moves.request(operation, moveFrom(move), identityFrom(how)),
-      ),
+      run(host, name, how, (operation) => {
+        warnUnknownOptions('move', how, ['identity', 'signal'], warn)
+        return moves.request(operation, moveFrom(move), identityFrom(how))
+      }),
     delete: (name, how) =>
       run(host, name, optionsFrom(how), (operation) => {
         checkNames(optionsFrom(how), ['identity', 'signal'])
         return deleteGroup(operation, identityFrom(optionsFrom(how)))
       }),
-    describe: (name, waiting = {}) => run(host, name, waiting, describeGroup),
+    describe: (name, waiting = {}) =>
+      run(host, name, waiting, (operation) => {
+        warnUnknownOptions('describe', waiting, ['signal'], warn)
+        return describeGroup(operation)
+      }),
     backup: (name, waiting = {}) => streamBackup(host, name, waiting),
     restore: (name, backup, how = {}) =>
       withBackup(backup, (chunks) =>
@@ -141,6 +148,7 @@ async function* streamBackup<Group extends HostedGroup>(
   const { replicas, unloading, signal } = host
   checkGroupName(name)
   checkWaiting(waiting)
+  warnUnknownOptions('backup', waiting, ['signal'], optionWarning(host))
   using scope = new AbortScope(signal, waiting.signal)
   try {
     using hold = await unloading.admit(name, scope.signal)
@@ -168,4 +176,8 @@ function withGroup(name: string, error: unknown): unknown {
     leader: error.leader,
     cause: error,
   })
+}
+
+function optionWarning<Group extends HostedGroup>({ shared, warn }: Host<Group>): Warn {
+  return (message) => shared.limitWarning('option', message, warn)
 }

@@ -101,7 +101,9 @@ export class Backups {
     return [...this.#readers].filter(({ index }) => index < snapshotIndex)
   }
 
-  async #openCurrent(options: ReadOptions & Required<Waiting>): Promise<StoredSnapshot> {
+  async #openCurrent(
+    options: ReadOptions & { readonly signal: AbortSignal },
+  ): Promise<StoredSnapshot> {
     const { node, applier, lifetime } = this.#parts
     for (;;) {
       const attempt = new AbortScope(options.signal)

@@ -44,7 +44,10 @@ const MAX_CLOCK_DIFFERENCE_MS = 3_600_000
 export async function restoreMember(
   storage: Storage,
   backup: AsyncIterable<Uint8Array>,
-  options: RestoreMemberOptions & Required<Waiting> & { readonly environment: Environment },
+  options: RestoreMemberOptions & {
+    readonly signal: AbortSignal
+    readonly environment: Environment
+  },
 ): Promise<void> {
   const { restoredAt, environment, signal } = options
   const id = idFrom('id', options.id)

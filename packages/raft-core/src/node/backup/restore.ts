@@ -112,7 +112,7 @@ async function* chunksOf(bytes: Uint8Array): AsyncGenerator<Uint8Array> {
 export function importBackup(
   storage: Storage,
   backup: AsyncIterable<Uint8Array>,
-  { signal, ...target }: Omit<Import, 'position'> & Required<Waiting>,
+  { signal, ...target }: Omit<Import, 'position'> & { readonly signal: AbortSignal },
 ): Promise<void> {
   return decodeBackup(watchFailure(backup, signal).chunks, (last, chunks) => {
     // A term that serves as a fencing token must not repeat, even if a backup is restored twice.

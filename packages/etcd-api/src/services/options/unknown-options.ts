@@ -1,0 +1,35 @@
+import { warnUnknownCompactionOptions } from '@coracle/kv-state-machine/maintenance'
+import { warnUnknownOptions } from '@coracle/raft-core/checks'
+import { resolveLimits } from './limits.ts'
+import type { EtcdServicesOptions } from './options.ts'
+
+/** One list serves all entry points, because each passes its options on to the server and the services. */
+const OPTIONS = `
+  admit audit auth autoCompaction browserHosts checkClient cluster corsOrigins defragment
+  electionTimeoutMs environment expectsAuth forward hostWhitelist isCatchingUp isDiskFull jsonGateway
+  keepaliveIntervalMs keepaliveMinTimeMs keepaliveTimeoutMs leaderPriority limits listen listenHttp
+  listenMetrics logRedaction logRedactionSecret maxConcurrentStreams member metrics metricsDetail node
+  onHttp onRefused serverVersion servesAsLearner shutdownTimeoutMs slowRequests stateMachine
+  statistics tickMs tls`
+
+/** Warns about unknown names at every depth. `own` lists the options that only `caller` has. */
+export function warnUnknownServerOptions(
+  caller: string,
+  options: object,
+  own: readonly string[] = [],
+): void {
+  check(caller, options, [...own, ...OPTIONS.trim().split(/\s+/)])
+  const { auth, autoCompaction, cluster, limits, member }: Partial<EtcdServicesOptions> =
+    Object(options)
+  check('auth', auth, ['tokens', 'tokenTtlMs', 'bcryptCost', 'clientCertificates', 'environment'])
+  check('auth.tokens', auth?.tokens, ['method', 'publicKey', 'privateKey', 'ttlMs'])
+  check('cluster', cluster, ['id', 'findId', 'peerUrls', 'strictReconfigCheck', 'maxLearners'])
+  check('limits', limits, Object.keys(resolveLimits({})))
+  check('member', member, ['id'])
+  if (typeof autoCompaction?.mode === 'string') warnUnknownCompactionOptions(autoCompaction)
+}
+
+function check(name: string, options: unknown, known: readonly string[]): void {
+  if (typeof options === 'object' && options !== null)
+    warnUnknownOptions(name, options as Record<string, unknown>, known)
+}
