@@ -4,7 +4,7 @@ import { awaitConvergence, withAwakeLimit } from './convergence.ts'
 import { Deployment } from './deployment.ts'
 import { operateConcurrently } from './emergencies.ts'
 import { Group } from './group.ts'
-import { drawUnloading, emptyDirectory, type Host } from './host.ts'
+import { drawUnloading, emptyDirectory, type Host, RECOVERY_TIMEOUTS } from './host.ts'
 import { injectOutage } from './outages.ts'
 import { awaitRest } from './rest.ts'
 
@@ -77,9 +77,10 @@ async function operate(world: World): Promise<void> {
   await Promise.all(Array.from(groups, (group) => group.use((invariants) => invariants.finish())))
 }
 
-/** The first two faults change the deployment permanently. */
+/** The first three faults change the deployment permanently. */
 function drawLastFault({ random }: World): (deployment: Deployment) => Promise<void> {
   if (random.chance(0.3)) return loseDirectory
+  if (random.chance(0.3)) return restoreSingleDirectories
   return random.chance(0.3) ? forgetAllowRollback : injectOutage
 }
 
@@ -139,6 +140,33 @@ async function forgetAllowRollback({ world, hosts }: Deployment): Promise<void> 
     host.resume()
     // A rebuild begins a second after the start.
     await world.clock.sleep(1_000 + world.random.exponential(world.random.pick([30, 2_000])))
+  }
+}
+
+/** Copies the directories at different times, and then restores one at a time, possibly the same one again. */
+async function restoreSingleDirectories(deployment: Deployment): Promise<void> {
+  const { world, hosts, groups } = deployment
+  const { random } = world
+  const copies = []
+  for (const host of random.shuffle([...hosts, random.pick(hosts)])) {
+    copies.push({ host, copy: host.takeCopy() })
+    if (random.chance(0.5)) await host.restart()
+    await random.pick([...groups]).use((invariants) => invariants.checkProgress())
+    await world.clock.sleep(WITNESS_MS)
+  }
+  for (const [at, { host, copy }] of random.shuffle(copies).slice(0, 3).entries()) {
+    world.record('fault: one directory is restored', host.id)
+    host.retire()
+    await world.sleepTimeouts(1 + random.exponential(2))
+    host.startFromCopy(copy, `restore ${at}`)
+    await world.eventually(
+      `${host.id} is restored`,
+      () => host.running !== null && host.running.status().rollback === undefined,
+      RECOVERY_TIMEOUTS,
+    )
+    await awaitConvergence(deployment)
+    if (random.chance(0.5)) host.forgottenRollback = false
+    await host.restart()
   }
 }
 
