@@ -1,5 +1,5 @@
 /** Graceful database shutdown. */
-import { AbortScope, onAbort, whenAborted } from '@coracle/etcd-client/carrier'
+import { AbortScope, omitUndefined, onAbort, whenAborted } from '@coracle/etcd-client/carrier'
 import { checkLimit } from './base/checks.ts'
 import { TablesError } from './base/errors.ts'
 import { Tasks } from './base/waiting.ts'
@@ -55,7 +55,10 @@ export class Shutdown {
    * works.
    */
   async close(options: CloseOptions | undefined): Promise<void> {
-    const { timeoutMs = Infinity, signal } = options ?? {}
+    const { timeoutMs = Infinity, signal, ...unknown } = options ?? {}
+    // An event listener, as in `process.on('SIGTERM', db.close)`, may receive a string.
+    for (const name of typeof options === 'object' ? Object.keys(omitUndefined(unknown)) : [])
+      process.emitWarning(`close ignores the unknown option ${name}`, 'CoracleWarning')
     checkLimit('timeoutMs', timeoutMs, 0)
     const giveUp = (): void => this.#over.abort()
     const closed = (this.#closed ??= this.#close())

@@ -20,8 +20,16 @@ const MAX_COLUMNS = 80
  * example by that name.
  */
 const FILE_NAME = /^\/\/ (\S+\.m?ts)\b/
+/** Includes the checks that `tsc --init` enables. */
 const compilerOptions = {
   strict: true,
+  exactOptionalPropertyTypes: true,
+  noUncheckedIndexedAccess: true,
+  noUncheckedSideEffectImports: true,
+  verbatimModuleSyntax: true,
+  isolatedModules: true,
+  moduleDetection: 'force',
+  declaration: true,
   module: 'nodenext',
   target: 'esnext',
   lib: ['esnext'],
@@ -61,7 +69,9 @@ function topLevelNames(code: string): string[] {
 function* sourceFiles(page: string): Generator<[string, string]> {
   const context = CONTEXTS.get(page) ?? ''
   const provided = topLevelNames(context)
-  yield [`${page}/context.mts`, `${context}\nexport { ${provided.join()} }`]
+  const specifier = (name: string): string =>
+    new RegExp(`\\btype (\\{[^}]*)?\\b${name}\\b`).test(context) ? `type ${name}` : name
+  yield [`${page}/context.mts`, `${context}\nexport { ${provided.map(specifier).join()} }`]
   const imported = readImportedPages(page)
     .flatMap((text) => findBlocks(text, ['ts']))
     .filter((code) => FILE_NAME.test(code))
@@ -77,7 +87,7 @@ function* sourceFiles(page: string): Generator<[string, string]> {
     // original example.
     yield [
       `${page}/example-${index + 1}.mts`,
-      `${code}import { ${missing.join()} } from './context.mts'`,
+      `${code}import { ${missing.map(specifier).join()} } from './context.mts'`,
     ]
   }
 }
@@ -96,6 +106,7 @@ test('user-facing TypeScript examples compile in strict mode', async () => {
   const cwd = await projectWith([...folders.keys(), ...thirdParty, '@types/node'])
   const files = new Map([
     ['tsconfig.json', JSON.stringify({ compilerOptions })],
+    ['package.json', JSON.stringify({ type: 'module' })],
     ['ambient.d.ts', AMBIENT_MODULES],
     ...pages.flatMap((page) => [...sourceFiles(page)]),
   ])

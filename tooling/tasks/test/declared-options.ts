@@ -82,6 +82,8 @@ function* inType(
   const own = type.getProperties().filter(isPublic)
   // A nested object with methods is a component, such as a storage.
   if (own.length === 0 || (path.length > 1 && own.some(isMethod))) return
+  // If every property of an argument is required, a typo causes an error.
+  if (path.length === 1 && !own.some(isOptional)) return
   const names = type.getProperties().map(({ name }) => name)
   const strictNames = own
     .filter((each) => isOptional(each) && !acceptsUndefined(each))

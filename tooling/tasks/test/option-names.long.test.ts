@@ -11,13 +11,13 @@ const NOT_OPTIONS = [
   /\.(?:membership|lease|held|schema|key|node|deadlineStatus)(?:\.|$)/,
   / consoleLog /,
   // Only a node calls these methods.
-  /\(\)\.(?:entries|persist|(?:load|read|send|write)Snapshot) /,
+  /\(\)\.(?:adopt|entries|persist|(?:load|read|send|write)Snapshot) /,
 ]
 const UNCHECKED = [
   // Hot paths.
-  / startNode\(\)\.(?:propose|read) | startGroupHost\(\)\.(?:get|hold) | etcdClient\(\)\./,
-  // A misspelled level is invalid.
-  /\.consistency$/,
+  / start(?:Node|Replica)\(\)\.(?:propose|read) | startGroupHost\(\)\.(?:get|hold) | etcdClient\(\)\./,
+  // A misspelled level or credential is invalid.
+  /\.(?:consistency|backup\.user)$/,
   // These functions pick their options from those of a node or a server.
   / (?:resolveOptions|etcdMetrics) /,
   // Test tools and file formats.
@@ -43,9 +43,9 @@ test('every option object reports an unknown name, and no declared name', async 
 test('the optional options of the core packages accept undefined', () => {
   const strict = objects
     .filter(({ module }) => CORE.test(module))
-    // These take `Partial<NodeOptions>`, whose readers rely on exact types.
-    .filter(({ title }) => !/ resolveOptions |reconfigure changes/.test(title))
+    // These take configuration types, whose readers rely on exact properties.
+    .filter(({ title }) => !/ resolveOptions |reconfigure changes|renewTls/.test(title))
     .flatMap(({ title, strictNames }) => strictNames.map((name) => `${title}.${name}`))
-  // An undefined identity is an error, because it would select any group.
-  expect(strict.filter((name) => !name.endsWith('.identity'))).toEqual([])
+  // An undefined identity is an error, because it would select any group. `openState` is a method.
+  expect(strict.filter((name) => !/\.(?:identity|openState)$/.test(name))).toEqual([])
 })

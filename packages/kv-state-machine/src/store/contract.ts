@@ -206,7 +206,7 @@ export interface KvRangeOptions extends Waiting {
    * The read consistency level. Pass `{ maxLagMs }` to allow stale reads, with a maximum staleness
    * in milliseconds. Default `linearizable`.
    */
-  readonly consistency?: 'linearizable' | { readonly maxLagMs: number }
+  readonly consistency?: 'linearizable' | { readonly maxLagMs: number } | undefined
   /** The maximum number of pairs, at least 1. Default: no limit. */
   readonly limit?: number | undefined
   /** The key order. Default `ascending`. */

@@ -102,7 +102,7 @@ test('flooding and failing groups cause no failure or election in another group'
   )
   const floods = ['flood 1', 'flood 2', 'flood 3', 'flood 4']
   for (const group of ['quiet', 'poisoned', ...floods])
-    await startGroup(group, () => ({ snapshotBytes: 1 << 30 }))
+    await startGroup(group, () => ({ snapshotBytes: 1 << 30, onWarning() {} }))
   await pass(500)
   events.length = 0
   const flooding = floods.flatMap((group) =>

@@ -1,5 +1,6 @@
 import { loggedDiskSpace, startMember } from '@coracle/cluster'
 import type { AllowUndefined, Waiting } from '@coracle/raft-core'
+import { warnUnknownCallOptions } from '@coracle/raft-core/internal'
 import { callsOf } from '../calls.ts'
 import { LocalState } from '../local/local-state.ts'
 import { type Machine, Versions } from '../machine.ts'
@@ -57,11 +58,17 @@ export async function startReplica<State extends object, Own>(
   return {
     commands: callsOf(newest, (call, how) => runtime.submit(call, how)),
     read: (selector, how = {}) => runtime.read(selector, how),
-    watch: (selector, waiting = {}) => runtime.watch(selector, waiting),
+    watch: (selector, waiting = {}) => {
+      warnUnknownCallOptions('watch', waiting)
+      return runtime.watch(selector, waiting)
+    },
     status: () => runtime.status(),
     health: () => runtime.extendHealth(member.health()),
     fetchHealth: async (waiting) => runtime.extendHealth(await member.fetchHealth(waiting)),
-    lead: (work, waiting = {}) => runtime.lead(work, waiting),
+    lead: (work, waiting = {}) => {
+      warnUnknownCallOptions('lead', waiting)
+      return runtime.lead(work, waiting)
+    },
     backup: (how) => member.backup(how),
     stopped: runtime.stopped,
     remove: (id, waiting) => (id === member.node.id ? leave(waiting) : member.remove(id, waiting)),
