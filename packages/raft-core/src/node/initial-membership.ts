@@ -35,7 +35,9 @@ export function findMembershipMistake(options: Configuration, stored: Stored): s
     return `node ${id} ${cause}, so it waits until a leader adds it with addMember`
   }
   const everyNode = [...current.peers, ...current.removed]
-  const isAlone = everyNode.every((peer) => peer.id === id)
+  const isAlone = [...everyNode, ...(history[0]?.membership.peers ?? [])].every(
+    (peer) => peer.id === id,
+  )
   const others = [...(membership?.peers ?? []), ...contacts].filter((peer) => peer.id !== id)
   const lacksFirstEntry = (history[0]?.index ?? 0) > 1
   if (isAlone && lacksFirstEntry && others.length > 0) return describeSeparateCluster(id, others)
