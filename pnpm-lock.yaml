@@ -429,6 +429,9 @@ importers:
       '@coracle/server':
         specifier: workspace:*
         version: link:../kv-server
+      '@coracle/storage-file':
+        specifier: workspace:*
+        version: link:../../packages/storage-file
       '@coracle/storage-level':
         specifier: workspace:*
         version: link:../../packages/storage-level

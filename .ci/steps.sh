@@ -81,6 +81,7 @@ install_programs() {
   has promtool || unpack promtool || unpack prometheus
   has chromium || install chromium
   has ip || install iproute2
+  has cc || { install gcc && install libc6-dev; }
   has strace || install strace
   has systemd-analyze || install systemd
   has helm || micromamba create -q -y -p "$scratch/helm" -c conda-forge kubernetes-helm=4.2

@@ -11,5 +11,6 @@ export default application({
   'groups-service': 'src/groups/service.ts',
   soak: 'src/soak/main.ts',
   'soak-service': 'src/soak/service.ts',
+  'soak-core-service': 'src/soak/core/service.ts',
   'soak-probe': 'src/soak/probe.ts',
 })

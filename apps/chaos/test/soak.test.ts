@@ -18,6 +18,8 @@ test.each([
   ['descriptors', 2],
   ['heap bytes', 300_000],
   ['disk bytes: log', 5 << 20],
+  ['resident bytes', 20 << 20],
+  ['time: restart in ms', 100],
 ])('reports a leak if the metric "%s" grows by %d per sample', (metric, step) => {
   expect(isGrowing(metric, (sample) => sample * step)).toBe(true)
 })

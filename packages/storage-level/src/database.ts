@@ -137,7 +137,8 @@ export class Database {
 
   /** Writes the batch atomically, and resolves when it is durable. */
   async write(fill: (batch: Batch) => void): Promise<void> {
-    if (this.#reclaimer.backpressure !== null) await this.#reclaimer.backpressure
+    const delay = this.#reclaimer.backpressure()
+    if (delay !== null) await delay
     if (this.#engine.needsReopening && this.#running === 0 && !this.#failure && !this.#isClosed)
       this.#reopening ??= this.#reopen()
     if (this.#reopening !== null) await this.#reopening

@@ -28,6 +28,8 @@ const ROCKSDB_FILE = /^(?:rocksdb\.lock|IDENTITY|OPTIONS-\d+(?:\.dbtmp)?|LOG\.ol
 const DATA_FILE = /^\d+\.(?:log|ldb|sst)$/
 /** Files that are created only after CURRENT. */
 const LATER_FILE = /^(?:snapshot-|MANIFEST-(?!0*1$)|\d+\.(?:log|ldb|sst)$)/
+/** The size of the log after the write that initializes a database. */
+const FIRST_WRITE_BYTES = 75
 
 export interface DirectoryOptions {
   readonly fsync: boolean
@@ -140,7 +142,7 @@ async function openEngine(
 interface Inspection {
   /** Whether the engine finished initializing the directory. */
   readonly hasEngine: boolean
-  /** Whether any log or table file is non-empty. */
+  /** Whether any log or table file has more than the first write, which a crash can tear. */
   readonly hasData: boolean
 }
 
@@ -156,7 +158,7 @@ async function inspect(location: string, engine: EngineName): Promise<Inspection
   if (foreign !== undefined) throw foreignFileError(location, foreign)
   checkEngine(location, names, engine)
   const paths = names.filter((name) => DATA_FILE.test(name)).map((name) => join(location, name))
-  const hasData = (await Promise.all(paths.map(readSize))).some((size) => size > 0)
+  const hasData = (await Promise.all(paths.map(readSize))).some((size) => size > FIRST_WRITE_BYTES)
   const hasEngine = names.includes('CURRENT')
   const corruption =
     !hasEngine && names.some((name) => LATER_FILE.test(name))

@@ -1,3 +1,4 @@
+import { setTimeout } from 'node:timers/promises'
 import { isDiskFull } from '@coracle/raft-core/internal'
 import { type KeyRange, MAX_KEY_BYTES } from './keys.ts'
 
@@ -27,6 +28,8 @@ const SIZES = {
 }
 /** Tables are rewritten only if this share of them is deleted, which limits the write amplification. */
 const MIN_DELETED_SHARE = 1 / 4
+/** A leader whose write takes an election timeout gives up its leadership. */
+const MAX_DELAY_MS = 250
 
 /**
  * LevelDB has one compaction thread per process, and each caller blocks a thread of the pool that writes
@@ -45,7 +48,7 @@ export class SpaceReclaimer {
   readonly #ranges = new Map<string, DeletedRange>()
   #addedBytes = 0
   #work: Promise<void> | null = null
-  /** The bytes that may still be written before the running compaction ends. */
+  /** The bytes that may still be written without a delay. */
   #allowance = 0
   #step: Promise<unknown> | null = null
   #lacksSpace = false
@@ -56,9 +59,11 @@ export class SpaceReclaimer {
     this.#bufferBytes = writeBufferBytes
   }
 
-  /** If the writes outpace the compactions, the next write must wait for this promise. */
-  get backpressure(): Promise<unknown> | null {
-    return this.#allowance < 0 ? this.#step : null
+  /** Returns a delay for the next write, which grows while the writes outpace the compactions. */
+  backpressure(): Promise<unknown> | null {
+    if (this.#allowance >= 0 || this.#step === null) return null
+    const delayMs = MAX_DELAY_MS * Math.min(1, -this.#allowance / this.#bufferBytes)
+    return Promise.race([this.#step, setTimeout(delayMs, null, { ref: false })])
   }
 
   /**

@@ -44,7 +44,17 @@ const TOLERANCES: Readonly<Record<string, number>> = {
   'disk bytes': 4 << 20,
   // The log is deleted in segments of this size.
   'disk bytes: log': 16 << 20,
+  // The core stacks hold large values, and a sample can come at any point between two snapshots.
+  'heap bytes: with values': 32 << 20,
+  'resident bytes': 64 << 20,
+  'disk bytes: data': 64 << 20,
+  'files: data': 32,
+  // The storage replaces LevelDB's LOG and manifest at this size.
+  'disk bytes: LOG and manifest': 8 << 20,
 }
+
+/** Times depend on the machine, and may grow by this share of their early maximum. */
+const TIME_TOLERANCE = 0.5
 
 /**
  * Compares the first samples after warm-up with the last samples of the run. A metric counts as
@@ -55,8 +65,11 @@ export function trendsOf(samples: readonly Sample[]): Trend[] {
   return Object.entries(samples.at(-1)?.metrics ?? {}).flatMap(([process, latest]) =>
     Object.keys(latest).map((metric) => {
       const values = samples.slice(WARM_UP).map(({ metrics }) => metrics[process]?.[metric] ?? 0)
-      const growth = Math.min(...values.slice(-WINDOW)) - Math.max(...values.slice(0, WINDOW))
-      const tolerance = TOLERANCES[metric] ?? TOLERANCES[metric.replace(/:.*/s, '')] ?? 0
+      const early = Math.max(...values.slice(0, WINDOW))
+      const growth = Math.min(...values.slice(-WINDOW)) - early
+      const tolerance = metric.startsWith('time:')
+        ? TIME_TOLERANCE * early
+        : (TOLERANCES[metric] ?? TOLERANCES[metric.replace(/:.*/s, '')] ?? 0)
       return { process, metric, values, isGrowing: values.length > 0 && growth > tolerance }
     }),
   )

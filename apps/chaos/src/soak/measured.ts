@@ -1,9 +1,10 @@
 /** Runs a long-lived process and samples its resource usage. */
 import { EventEmitter, once } from 'node:events'
-import { appendFileSync, readdirSync, statSync } from 'node:fs'
+import { appendFileSync, readdirSync, readFileSync, statSync } from 'node:fs'
 import { readFile, rm } from 'node:fs/promises'
 import { join } from 'node:path'
 import { Child, describeExit } from '@coracle/tooling-processes'
+import type { CoreCommand } from './core/service.ts'
 import { type HeapSnapshot, summarizeHeap } from './heap.ts'
 import { retry, STALL_LIMIT_MS } from './retry.ts'
 import type { Command } from './service.ts'
@@ -54,9 +55,21 @@ export class MeasuredProcess implements AsyncDisposable {
     )
   }
 
-  run(command: Command): Promise<void> {
+  run(command: Command | CoreCommand): Promise<void> {
     this.#child.enter(JSON.stringify(command))
     return this.done()
+  }
+
+  /** The CPU time of all threads so far. Linux counts it in hundredths of a second. */
+  cpuMs(): number {
+    const fields = readFileSync(`/proc/${this.#child.pid}/stat`, 'utf8').split(') ')[1]?.split(' ')
+    return 10 * (Number(fields?.[11]) + Number(fields?.[12]))
+  }
+
+  /** Includes native memory, but not the tables that LevelDB maps. */
+  residentBytes(): number {
+    const status = readFileSync(`/proc/${this.#child.pid}/status`, 'utf8')
+    return 1024 * Number(/RssAnon:\s*(\d+)/.exec(status)?.[1])
   }
 
   async measure(): Promise<Record<string, number>> {
@@ -80,7 +93,9 @@ export class MeasuredProcess implements AsyncDisposable {
   }
 }
 
-function fileSizes(directory: string): number[] {
+export function fileSizes(directory: string, pattern: RegExp = /./): number[] {
   const names = readdirSync(directory, { recursive: true, encoding: 'utf8' })
-  return names.map((name) => statSync(join(directory, name)).size)
+  return names
+    .filter((name) => pattern.test(name))
+    .map((name) => statSync(join(directory, name)).size)
 }

@@ -8,6 +8,7 @@ import {
   ANNOTATION_KEYS,
   annotationKey,
   dataKeys,
+  entryKeys,
   GROUP_COUNT_KEY,
   GROUP_KEYS,
   groupKey,
@@ -29,7 +30,7 @@ const STATES = ['live', 'deleting', 'deleted', 'discarding', 'unused'] as const
 const PURGED = { deleting: 'deleted', discarding: 'unused' } as const
 
 /**
- * A smaller group's space is left to the engine's own compactions. Forcing them would rewrite many times
+ * A smaller group's space is freed together with that of others. Freeing it alone would rewrite many times
  * as much data of other groups.
  */
 const MIN_RECLAIMED_BYTES = 4 << 20
@@ -273,15 +274,26 @@ export class SharedDirectory implements GroupCatalog {
     await Promise.all(purged.map(({ saved }) => saved))
   }
 
-  /** Frees the space of groups that were deleted while the disk was too full for a compaction. */
+  /** Frees the space that earlier runs have left, for example because the disk was too full for a compaction. */
   async #compactPostponed(): Promise<void> {
-    for (const { number, state } of this.#groups.values()) {
+    for (const group of this.#groups.values()) {
       if (this.#isClosed) return
-      if (state !== 'deleted' && state !== 'unused') continue
-      const range = dataKeys(number)
-      if ((await this.#database.tableBytes(range)) >= MIN_RECLAIMED_BYTES)
-        await rewriteIfItFits(this.#database, range)
+      const range = dataKeys(group.number)
+      const bytes = group.isOpen ? 0 : await this.#database.tableBytes(range)
+      if (bytes === 0 || group.state in PURGED) continue
+      if (group.state === 'live') {
+        if (bytes >= MIN_RECLAIMED_BYTES) await this.#reclaimCompacted(group)
+      } else if (bytes >= MIN_RECLAIMED_BYTES) await rewriteIfItFits(this.#database, range)
+      else void this.#database.reclaim(range)
     }
+  }
+
+  /** A group does this when it is opened, but an idle one may never be. */
+  async #reclaimCompacted(group: Group): Promise<void> {
+    const database = this.#keyspace(group, () => {})
+    // The group's own `load` reports any error.
+    const writes = await WriteSequence.open(database).catch(() => null)
+    if (writes !== null) void database.reclaim(entryKeys(0, writes.bounds.compacted.index + 1))
   }
 
   /**
