@@ -37,6 +37,7 @@ export function wrapStorage(inner: Storage, overrides: Partial<Storage>): Storag
       writeSnapshot: true,
       dropUnfinished: true,
       readSnapshot: true,
+      bytesOnDisk: true,
       [Symbol.asyncDispose]: true,
     }),
   )

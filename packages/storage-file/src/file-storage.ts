@@ -1,3 +1,5 @@
+import { readdirSync, statSync } from 'node:fs'
+import { join } from 'node:path'
 import {
   type AppendBatch,
   type Entry,
@@ -90,6 +92,12 @@ export class FileStorage implements Storage {
     options?: Parameters<Storage['writeSnapshot']>[2],
   ): Promise<void> {
     await this.#lifecycle.opened.snapshots.write(meta, chunks, options)
+  }
+
+  bytesOnDisk(): number {
+    return readdirSync(this.#location)
+      .map((name) => statSync(join(this.#location, name), { throwIfNoEntry: false })?.size ?? 0)
+      .reduce((sum, size) => sum + size, 0)
   }
 
   async dropUnfinished(): Promise<void> {

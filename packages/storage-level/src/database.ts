@@ -33,6 +33,7 @@ interface DatabaseOptions {
   readonly lock?: DirectoryLock | undefined
   /** By default, every compaction fits. */
   readonly space?: CompactionSpace
+  readonly bytesOnDisk?: (() => number) | undefined
   readonly writeBufferBytes?: number | undefined
 }
 
@@ -47,6 +48,8 @@ export type Keyspace = Pick<Database, keyof Database>
 export class Database {
   readonly location: string
   readonly files: SnapshotFiles
+  /** Measures the directory. A group has no size of its own. */
+  readonly bytesOnDisk?: (() => number) | undefined
   readonly #engine: Engine
   readonly #sync: boolean
   readonly #lock: DirectoryLock | undefined
@@ -63,6 +66,7 @@ export class Database {
 
   constructor(location: string, engine: Engine, options: DatabaseOptions) {
     this.location = location
+    this.bytesOnDisk = options.bytesOnDisk
     this.#engine = engine
     this.#sync = options.sync
     this.#lock = options.lock
@@ -178,10 +182,10 @@ export class Database {
 
   /**
    * Frees the space of a range whose keys were all deleted, once enough has accumulated. It replaces an earlier
-   * range with the same start. Never rejects: an error fails the next write.
+   * range with the same start. An error fails the next write. `onDone` follows the compactions that are due.
    */
-  reclaim(deleted: KeyRange): Promise<void> {
-    return this.#reclaimer.add(deleted)
+  reclaim(deleted: KeyRange, onDone?: () => void): void {
+    this.#reclaimer.add(deleted).then(onDone, onDone)
   }
 
   async close(): Promise<void> {

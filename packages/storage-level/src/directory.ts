@@ -101,6 +101,7 @@ async function openLocked(
       lock,
       space,
       writeBufferBytes,
+      bytesOnDisk: fileSystem.totalBytes,
     })
     // Sync after opening, or a power loss could resurrect log files that LevelDB just deleted.
     if (fsync) await attempt(location, () => syncPath(location))

@@ -1,4 +1,4 @@
-import { fsync } from 'node:fs'
+import { fsync, readdirSync, statSync } from 'node:fs'
 import { type FileHandle, open, readdir, rename, rm, stat, statfs } from 'node:fs/promises'
 import { join } from 'node:path'
 import { setTimeout } from 'node:timers/promises'
@@ -21,6 +21,8 @@ export interface FileSystem {
   open(name: string): Promise<InputFile | null>
   /** Resolves with null if the file does not exist. */
   size(name: string): Promise<number | null>
+  /** The size of all files. */
+  readonly totalBytes?: () => number
   rename(from: string, to: string): Promise<void>
   /** Does nothing if the file does not exist. */
   remove(name: string): Promise<void>
@@ -62,6 +64,10 @@ export function fileSystemAt(location: string): FileSystem {
       return file && { read: (...range) => readFully(file, ...range), close: () => file.close() }
     },
     size: async (name) => (await stat(path(name)).catch(ignoreMissing))?.size ?? null,
+    totalBytes: () =>
+      readdirSync(location)
+        .map((name) => statSync(path(name), { throwIfNoEntry: false })?.size ?? 0)
+        .reduce((sum, size) => sum + size, 0),
     rename: (from, to) => retryWhileBusy(() => rename(path(from), path(to))),
     remove: (name) => retryWhileBusy(() => rm(path(name), { force: true })),
     sync: () => withDescriptor(() => syncDirectory(location)),

@@ -32,7 +32,8 @@ export class GarbageCollector {
    * remaining keys would read all deleted values, and keep their files.
    */
   resume(range: KeyRange): void {
-    this.#resuming = this.#database.reclaim(range).then(() => this.add(range))
+    const freed = new Promise<void>((resolve) => this.#database.reclaim(range, resolve))
+    this.#resuming = freed.then(() => this.add(range))
   }
 
   /**
@@ -66,7 +67,7 @@ export class GarbageCollector {
     try {
       for (let range = this.#ranges.shift(); range !== undefined; range = this.#ranges.shift()) {
         await this.#remove(range)
-        if (!this.#stopping) void this.#database.reclaim(extendToStart(range))
+        if (!this.#stopping) this.#database.reclaim(extendToStart(range))
       }
     } catch (error) {
       // Surface background errors on the next write.

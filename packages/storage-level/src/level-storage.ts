@@ -138,6 +138,10 @@ export class LevelStorage implements Storage {
     return this.#lifecycle.opened.snapshots.read()
   }
 
+  bytesOnDisk(): number | undefined {
+    return this.#lifecycle.opened.database.bytesOnDisk?.()
+  }
+
   async defragment(): Promise<void> {
     const { collector, database } = this.#lifecycle.opened
     await collector.done()

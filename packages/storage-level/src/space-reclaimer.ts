@@ -144,12 +144,13 @@ export class SpaceReclaimer {
 
   async #compact(range: KeyRange, bytes: number, deletedBytes: number): Promise<void> {
     if (deletedBytes < SIZES.minimum * this.#bufferBytes) return
-    const compaction = lastCompaction.then(async () => {
+    const run = async (): Promise<void> => {
       if (this.#isStopped) return
       const freeBytes = await this.#tables.checkSpace(bytes - deletedBytes)
       this.#allowance = Math.min(this.#allowance, freeBytes / 8)
       await this.#tables.compact(range)
-    })
+    }
+    const compaction = lastCompaction.then(run)
     this.#step = lastCompaction = compaction.catch(() => {})
     await compaction.finally(() => (this.#step = null))
     // Each pass frees more than it admits, so the backlog shrinks.

@@ -123,7 +123,7 @@ export class WriteSequence {
     this.#bounds = header.bounds
     this.#records = records
     if (number % RECLAIM_INTERVAL === 0)
-      void this.#database.reclaim({ gte: boundsKey(0), lt: boundsKey(number) })
+      this.#database.reclaim({ gte: boundsKey(0), lt: boundsKey(number) })
   }
 }
 

@@ -1,5 +1,5 @@
 /**
- * Replaces `classic-level`, the file system and `FinalizationRegistry` for storage-level in the
+ * Replaces LevelDB, the file system and `FinalizationRegistry` for storage-level in the
  * simulator's bundles (see plugin.ts). To `node:fs`, every directory appears empty.
  */
 import type { Engine } from './engine.ts'
@@ -8,7 +8,7 @@ import type { FileSystem } from './files.ts'
 /** The engine and the files that the next start opens, by directory. */
 export const directories: Map<string, { engine: Engine; files: FileSystem }> = new Map()
 
-export function ClassicLevel(location: string): Engine {
+export function LevelDbEngine(location: string): Engine {
   return directories.get(location)?.engine ?? unsupported()
 }
 
@@ -47,6 +47,3 @@ function unsupported(): never {
 export { missing as readFile, missing as stat }
 export { callBack as open, callBack as fsync, callBack as close }
 export { unsupported as rename, unsupported as writeFile }
-export { unsupported as link, unsupported as accessSync }
-export { unsupported as statSync, unsupported as fstatSync }
-export { constants } from 'node:fs'

@@ -11,7 +11,7 @@ export function simulatedLevelDb(app: string): Plugin {
       build.onLoad({ filter: /storage-level[\\/]src[\\/]/ }, async ({ path }) => {
         const source = await readFile(path, 'utf8')
         const redirected = source.replaceAll(
-          /'(classic-level|node:fs[^']*|\.\.?\/file-system\.ts)'/g,
+          /'(node:fs[^']*|\.\/leveldb\/leveldb-engine\.ts|\.\.?\/file-system\.ts)'/g,
           () => platform,
         )
         const contents = `${redirected}\nimport { FinalizationRegistry } from ${platform}`

@@ -13,6 +13,7 @@ import type { KvStateMachine } from '../machine/contract.ts'
 import { isFromEtcd } from '../migration/from-etcd.ts'
 import { migrationOf } from '../migration/migration-state.ts'
 import { type AutoCompaction, CHECKS_PER_RETENTION } from './compaction-policy.ts'
+import { followChanges } from './follow-changes.ts'
 
 export interface CompactorOptions {
   readonly node: Pick<RaftNode, 'read' | 'status' | 'watch'>
@@ -94,22 +95,6 @@ export function autoCompactor(options: CompactorOptions, policy: AutoCompaction)
       stopObserving()
       ended.abort()
     },
-  }
-}
-
-/** Calls `listener` whenever the revision may have changed. Returns an unsubscribe function. */
-function followChanges(stateMachine: KvStateMachine, listener: () => void): () => void {
-  const stopWork = stateMachine.followWork(() => listener)
-  // Work observers are not notified of a snapshot.
-  const stopRestores = stateMachine.followLeases({
-    renewed() {},
-    checkpointed() {},
-    ended() {},
-    restored: listener,
-  })
-  return () => {
-    stopWork()
-    stopRestores()
   }
 }
 

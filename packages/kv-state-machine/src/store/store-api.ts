@@ -16,6 +16,7 @@ import { createExecute } from './execute.ts'
 import { grantWithKeepAlive } from './keep-alive.ts'
 import { KvError } from './kv-error.ts'
 import { createLeases } from './leases.ts'
+import { memoryWarning } from './memory-warning.ts'
 import { storeMetrics } from './metrics.ts'
 import { startMirror } from './mirror.ts'
 import { toPairs } from './pair.ts'
@@ -155,6 +156,7 @@ export function createStore(parts: StoreParts, owner: AsyncDisposable): StoreApi
 function startMaintenance(options: StoreParts, deadlines: LeaseDeadlines): readonly Disposable[] {
   const { node, environment, autoCompaction } = options
   const tasks: Disposable[] = [leaseExpiry(options, deadlines), deadlines]
+  if (!('persist' in stateMachine)) tasks.push(memoryWarning(stateMachine, options.report))
   if (autoCompaction === false) return tasks
   // Without a quota, a late compaction rejects no write, and is not worth the additional entries.
   if (options.quotaBackendBytes > 0) tasks.push(lastWriteRecorder(options))

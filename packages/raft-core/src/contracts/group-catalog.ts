@@ -18,6 +18,8 @@ export interface GroupDisk {
 export interface GroupCatalog {
   /** Increases with the durable writes of groups, and decreases only if the directory is rolled back. */
   readonly writes: number
+  /** The size of the entire directory. */
+  bytesOnDisk?(): number | undefined
   load(): Promise<{ readonly record: string | null; readonly groups: readonly CatalogEntry[] }>
   /** Does not increase `writes`. */
   saveProcess(record: string): Promise<void>

@@ -100,6 +100,12 @@ export interface Storage extends AsyncDisposable {
    * may differ from those written.
    */
   readSnapshot(): Promise<StoredSnapshot | null>
+
+  /**
+   * Returns the size of the storage's files, including space that is not freed yet. `node.metrics()` calls
+   * it, and omits the sample if it throws or returns undefined.
+   */
+  bytesOnDisk?(): number | undefined
 }
 
 /** A storage whose `append` always returns a promise. */

@@ -36,6 +36,7 @@ import type { Metric } from './metrics/metric.ts'
 import { ProtocolMeter } from './metrics/protocol-meter.ts'
 import { COUNTER, DURATION, MetricRecorder } from './metrics/recorder.ts'
 import { statusMetrics } from './metrics/status-metrics.ts'
+import { storageMetrics } from './metrics/storage-metrics.ts'
 import type { NodeWarnings } from './node-warnings.ts'
 import { Operations } from './operations.ts'
 import { ProgressWarnings } from './progress-warnings.ts'
@@ -322,7 +323,11 @@ export class RunLoop<Result> {
   }
 
   metrics(): readonly Metric[] {
-    return [...statusMetrics(this.status()), ...this.#recorder.toMetrics()]
+    return [
+      ...statusMetrics(this.status()),
+      ...this.#recorder.toMetrics(),
+      ...storageMetrics(this.#storage),
+    ]
   }
 
   watch(waiting: Waiting): AsyncIterable<NodeStatus> {

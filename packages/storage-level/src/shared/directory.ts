@@ -159,6 +159,10 @@ export class SharedDirectory implements GroupCatalog {
     return this.#commits.lastCounted
   }
 
+  bytesOnDisk(): number | undefined {
+    return this.#database.bytesOnDisk?.()
+  }
+
   async load(): ReturnType<GroupCatalog['load']> {
     const records = new Map<number, string>()
     await this.#database.visit(ANNOTATION_KEYS, {
@@ -284,7 +288,7 @@ export class SharedDirectory implements GroupCatalog {
       if (group.state === 'live') {
         if (bytes >= MIN_RECLAIMED_BYTES) await this.#reclaimCompacted(group)
       } else if (bytes >= MIN_RECLAIMED_BYTES) await rewriteIfItFits(this.#database, range)
-      else void this.#database.reclaim(range)
+      else this.#database.reclaim(range)
     }
   }
 
@@ -293,7 +297,7 @@ export class SharedDirectory implements GroupCatalog {
     const database = this.#keyspace(group, () => {})
     // The group's own `load` reports any error.
     const writes = await WriteSequence.open(database).catch(() => null)
-    if (writes !== null) void database.reclaim(entryKeys(0, writes.bounds.compacted.index + 1))
+    if (writes !== null) database.reclaim(entryKeys(0, writes.bounds.compacted.index + 1))
   }
 
   /**

@@ -81,8 +81,8 @@ export class GroupKeyspace implements Keyspace {
     return this.#parts.database.rewrite(keys && this.#range(keys))
   }
 
-  reclaim(deleted: KeyRange): Promise<void> {
-    return this.#parts.database.reclaim(this.#range(deleted))
+  reclaim(deleted: KeyRange, onDone?: () => void): void {
+    this.#parts.database.reclaim(this.#range(deleted), onDone)
   }
 
   /** The next run of the group must see every write of this one. */

@@ -92,6 +92,7 @@ export function sharedStorage(openDatabase: () => Promise<Keyspace>): SharedLeve
       get writes() {
         return opened?.writes ?? 0
       },
+      bytesOnDisk: () => opened?.bytesOnDisk(),
       load: async () => (await open()).load(),
       saveProcess: async (record) => (await open()).saveProcess(record),
       saveGroup: async (name, record) => (await open()).saveGroup(name, record),

@@ -20,7 +20,7 @@ const config = JSON.parse(process.argv[2] ?? '') as MemberConfig
 const member = await STACKS.get(config.stack)?.(config)
 if (member === undefined) throw new RangeError(`unknown stack ${config.stack}`)
 const { kv, withGroup } = member
-void kv.node.stopped.then(fail)
+kv.node.stopped.then(fail, fail)
 
 log('done')
 for await (const line of createInterface({ input: process.stdin })) {

@@ -5,6 +5,7 @@ import { RaftError } from '../../errors.ts'
 import { checkWaiting } from '../../node/arguments.ts'
 import { withBackup } from '../../node/backup/restore.ts'
 import type { Waiting } from '../../node/requests.ts'
+import { storageMetrics } from '../../node/metrics/storage-metrics.ts'
 import { checkGroupName } from '../../shared-transport/packets.ts'
 import { AbortScope, unlessAborted } from '../../waiting.ts'
 import { inGroup, namesGroup, type Warn, warnUnknownOptions } from '../../warnings.ts'
@@ -101,6 +102,7 @@ export function methodsOf<Group extends HostedGroup>(host: Host<Group>): Running
     metrics: () => [
       ...hostMetrics(statusOf(host), { isStopped: host.signal.aborted }),
       ...host.totals.toMetrics(),
+      ...storageMetrics(host.catalog),
     ],
     stopped: host.stopped,
     close: () => host.close(),

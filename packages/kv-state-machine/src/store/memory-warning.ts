@@ -1,0 +1,61 @@
+/** Warns before the in-memory stores of a process exhaust its memory. All members would do so together. */
+import type { Report } from '@coracle/raft-core/internal'
+import type { KvStateMachine } from '../machine/contract.ts'
+import { followChanges } from '../maintenance/follow-changes.ts'
+
+const MIB = 2 ** 20
+/** The memory of Node.js, the storage and the queues, under load. */
+const BASE_BYTES = 256 * MIB
+/** A snapshot can retain a second copy of the state, and the garbage collector frees buffers late. */
+const MEMORY_PER_BYTE = 3
+/** A smaller store is not what fills the memory. */
+const MIN_BYTES = 16 * MIB
+
+/** Covers all stores, because a process may run thousands of groups. */
+const usage = { bytes: 0, nextCheckBytes: MIN_BYTES, warnedBytes: 0 }
+
+export function memoryWarning(stateMachine: KvStateMachine, report: Report): Disposable {
+  let countedBytes = 0
+  // A long command can end after the store has stopped.
+  let isStopped = false
+  const count = (): void => {
+    const bytes = isStopped ? 0 : stateMachine.sizeInUse
+    usage.bytes += bytes - countedBytes
+    countedBytes = bytes
+    if (usage.bytes < usage.warnedBytes / 2)
+      Object.assign(usage, { nextCheckBytes: MIN_BYTES, warnedBytes: 0 })
+    if (usage.bytes > usage.nextCheckBytes) check(report)
+  }
+  count()
+  const stop = followChanges(stateMachine, count)
+  return {
+    [Symbol.dispose]() {
+      stop()
+      isStopped = true
+      count()
+    },
+  }
+}
+
+function check(report: Report): void {
+  const limit = memoryLimit()
+  usage.nextCheckBytes = (limit - BASE_BYTES) / MEMORY_PER_BYTE
+  if (usage.bytes <= usage.nextCheckBytes) return
+  Object.assign(usage, { nextCheckBytes: Infinity, warnedBytes: usage.bytes })
+  report(
+    'memory',
+    `the keys, values and history in memory have reached ${Math.round(usage.bytes / MIB)} MiB. They can need three times that, and this process may use only ${Math.round(limit / MIB)} MiB. ` +
+      'Keep a shorter history (autoCompaction), set a quota (quotaBackendBytes), or keep the store on disk (durableKvStateMachine)',
+  )
+}
+
+/** The limit of the container, or else of the machine. Browsers and sandboxes do not reveal it. */
+function memoryLimit(): number {
+  try {
+    // No import, so that this package can be bundled for a browser.
+    const machineBytes = process.getBuiltinModule('node:os').totalmem()
+    return Math.min(process.constrainedMemory() || Infinity, machineBytes)
+  } catch {
+    return Infinity
+  }
+}
