@@ -154,7 +154,7 @@ export function createStore(parts: StoreParts, owner: AsyncDisposable): StoreApi
 }
 
 function startMaintenance(options: StoreParts, deadlines: LeaseDeadlines): readonly Disposable[] {
-  const { node, environment, autoCompaction } = options
+  const { node, stateMachine, environment, autoCompaction } = options
   const tasks: Disposable[] = [leaseExpiry(options, deadlines), deadlines]
   if (!('persist' in stateMachine)) tasks.push(memoryWarning(stateMachine, options.report))
   if (autoCompaction === false) return tasks
