@@ -50,7 +50,8 @@ const INDEPENDENT = {
     'scratch',
     'usage',
   ],
-  'raft-core': ['{ signal }', 'copies', 'listenersBySignal', 'scratch'],
+  // With two copies, `processLimit` can repeat a warning, and `used` can miss one.
+  'raft-core': ['{ signal }', 'copies', 'listenersBySignal', 'processLimit', 'scratch', 'used'],
   'storage-file': ['slab', 'slabFree'],
   'storage-level': ['lastCompaction'],
   // Each copy generates job IDs with its own random prefix.

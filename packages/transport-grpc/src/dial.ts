@@ -58,7 +58,9 @@ export function openClient(
 
 /** grpc-js reduces a TLS error to its message. Only its connector sees the error's code. */
 function observeTlsErrors(secure: ChannelCredentials, onError: (error: Error) => void): void {
+  // eslint-disable-next-line no-underscore-dangle -- the name is from grpc-js
   const createConnector = secure._createSecureConnector.bind(secure)
+  // eslint-disable-next-line no-underscore-dangle -- the name is from grpc-js
   secure._createSecureConnector = (...args) => {
     const connector = createConnector(...args)
     const connect = connector.connect.bind(connector)

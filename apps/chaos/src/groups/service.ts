@@ -26,6 +26,8 @@ const host = await startGroupHost({
   onWarning(message) {
     // This is correct if a member joins a group late, and a partition hides the leader.
     if (message.includes('does not bootstrap the group')) log(message)
+    // Injected faults can keep a follower from catching up.
+    else if (/can(?:not)? catch up\./.test(message)) log(message)
     else fail(new Error(message))
   },
   start: (options, group) =>

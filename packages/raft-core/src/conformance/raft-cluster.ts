@@ -75,6 +75,8 @@ export class RaftCluster implements AsyncDisposable {
       membership: bootstrapMembership(peers),
       storage,
       stateMachine,
+      // A failure of the node fails the test, which reports the cause.
+      onWarning() {},
       // The transport is already running, and outlives the node.
       transport: wrapTransport(transport, {
         reportsPeerStatus: false,
