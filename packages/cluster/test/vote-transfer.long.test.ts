@@ -42,8 +42,12 @@ test('a voter delays its shutdown until a slow replacement has caught up', async
   await d.start(JOIN)
   const leader = await findLeader([a, b, c])
   const closing = leader === a ? b : a
-  const mend = transports.intercept((message) => (message.to === d.member.node.id ? null : message))
+  const mend = transports.intercept((message) =>
+    message.to === d.member.node.id && message.type === 'append-entries' ? null : message,
+  )
   for (let count = 0; count < 20; count += 1) await leader.member.node.propose(COMMAND)
+  // A learner that is less than an election timeout behind counts as caught up.
+  await pass(1_200)
   mend()
   const stop = transports.intercept(slowly(d.member.node.id))
   await closing.member.close()
