@@ -11,6 +11,13 @@ const MEMORY_PER_BYTE = 3
 /** A smaller store is not what fills the memory. */
 const MIN_BYTES = 16 * MIB
 
+interface Host {
+  readonly process: {
+    constrainedMemory(): number | undefined
+    getBuiltinModule(name: 'node:os'): { totalmem(): number }
+  }
+}
+
 /** Covers all stores, because a process may run thousands of groups. */
 const usage = { bytes: 0, nextCheckBytes: MIN_BYTES, warnedBytes: 0 }
 
@@ -53,6 +60,7 @@ function check(report: Report): void {
 function memoryLimit(): number {
   try {
     // No import, so that this package can be bundled for a browser.
+    const { process } = globalThis as unknown as Host
     const machineBytes = process.getBuiltinModule('node:os').totalmem()
     return Math.min(process.constrainedMemory() || Infinity, machineBytes)
   } catch {

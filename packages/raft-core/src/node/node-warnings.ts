@@ -3,7 +3,14 @@ import type { Transport } from '../contracts/transport.ts'
 import { emitWarning, inGroup, type Warn } from '../warnings.ts'
 
 /** The groups of a process share a limit for each kind, so a frequent kind cannot hide another. */
-type Problem = 'failure' | 'state-machine' | 'progress' | 'replication' | 'quota' | 'option'
+type Problem =
+  | 'failure'
+  | 'state-machine'
+  | 'progress'
+  | 'replication'
+  | 'quota'
+  | 'memory'
+  | 'option'
 
 /** Warns about a problem. Never throws, so that a warning cannot turn a problem into an outage. */
 export type Report = (problem: Problem, message: string) => void

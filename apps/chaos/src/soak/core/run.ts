@@ -81,12 +81,18 @@ async function runSample(
 ): Promise<Record<string, Record<string, number>>> {
   const members = third ? [one, other, third] : [one, other]
   const cpuMsBefore = members.map((member) => member.cpuMs())
-  const half = count >> 1
-  await Promise.all([one.run({ type: 'write', first, count: half }), leadAndBackUp(other)])
-  await Promise.all([
-    other.run({ type: 'write', first: first + half, count: count - half }),
-    leadAndBackUp(one),
-  ])
+  const write = async (
+    writer: MeasuredProcess,
+    leader: MeasuredProcess,
+    from: number,
+    to: number,
+  ): Promise<void> => {
+    await Promise.all(members.map((member) => member.run({ type: 'lead', leader: leader.name })))
+    const writing = writer.run({ type: 'write', first: first + from, count: to - from })
+    await Promise.all([writing, leader.run({ type: 'backup' })])
+  }
+  await write(one, other, 0, count >> 1)
+  await write(other, one, count >> 1, count)
   for (const member of members) await member.run({ type: 'read' })
   await setTimeout(SETTLE_MS)
 
@@ -106,9 +112,4 @@ async function runSample(
     }
   }
   return metrics
-}
-
-async function leadAndBackUp(member: MeasuredProcess): Promise<void> {
-  await member.run({ type: 'lead' })
-  await member.run({ type: 'backup' })
 }

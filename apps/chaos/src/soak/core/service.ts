@@ -11,7 +11,8 @@ import { VALUE_SIZES } from './values.ts'
 
 export type CoreCommand =
   | { readonly type: 'write'; readonly first: number; readonly count: number }
-  | { readonly type: 'lead' | 'backup' | 'read' }
+  | { readonly type: 'lead'; readonly leader: string }
+  | { readonly type: 'backup' | 'read' }
 
 const CYCLES_PER_GROUP = 10
 const RANDOM = randomBytes(1 << 20)
@@ -34,12 +35,17 @@ async function run(command: CoreCommand): Promise<unknown> {
     case 'write':
       return await write(command.first, command.count)
     case 'lead':
-      return await retry('transfer leadership', () => kv.node.transferLeadership(config.id))
+      return await retry('transfer leadership', () => transferTo(command.leader))
     case 'backup':
       return await retry('stream a backup', () => finished(Readable.from(kv.backup()).resume()))
     case 'read':
       return await retry('catch up', () => kv.node.read())
   }
+}
+
+/** All members run this, because only the leader can start a transfer. */
+async function transferTo(leader: string): Promise<void> {
+  if (kv.node.status().leader !== leader) await kv.node.transferLeadership(leader)
 }
 
 async function write(first: number, count: number): Promise<void> {

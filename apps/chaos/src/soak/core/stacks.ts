@@ -66,7 +66,7 @@ async function startHost(config: MemberConfig): Promise<Member> {
     peers: config.peers,
     disk: sharedLevelStorage(logOf(config)),
     transport: grpcTransport(networkOf(config)),
-    start: (options) => startKvStore({ ...options, ...LIMITS }),
+    start: (options) => startKvStore({ ...options, ...LIMITS, leaderPriority: 0 }),
   })
   return {
     kv: await host.create('main', members),
