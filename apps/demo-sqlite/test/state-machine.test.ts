@@ -325,11 +325,16 @@ test.each(['page_size = 65536', 'encoding = utf16', 'auto_vacuum = FULL'])(
 )
 
 test('each restore can have another page size and encoding', async () => {
-  const machine = new Machine()
+  // A statement that is not garbage collected keeps its closed connection open.
+  const statements: unknown[] = []
+  using machine = new SqliteStateMachine(`${newPath()}-pages`, (db) => {
+    statements.push(db.prepare('SELECT applied FROM _raft'))
+    return new Sql(db)
+  })
   for (const [bytes, encoding] of [
-    [1024, 'utf8'],
-    [8192, 'utf16'],
     [4096, 'utf8'],
+    [8192, 'utf16'],
+    [2048, 'utf8'],
   ]) {
     const path = join(directory, `pages-${bytes}.db`)
     using db = new DatabaseSync(path)
