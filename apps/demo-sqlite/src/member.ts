@@ -48,7 +48,7 @@ await using node = await startNode({
   storage,
   transport,
   stateMachine,
-  contacts: config.peers,
+  contacts: importFrom === undefined ? config.peers : [],
   // Far below the defaults, so that a short demo compacts its log and transfers snapshots.
   snapshotEntries: 50,
   keepEntries: 10,
