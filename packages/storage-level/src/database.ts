@@ -60,6 +60,8 @@ export class Database {
   #failure: StorageError | null = null
   /** The operations that are using the engine. */
   #running = 0
+  #compactions = 0
+  #onIdle: (() => void) | null = null
   /** Never rejects. */
   #reopening: Promise<void> | null = null
   #isClosed = false
@@ -79,7 +81,7 @@ export class Database {
             const copiedBytes = liveBytes + (engine.unmergedBytes?.() ?? 0)
             return (await options.space?.checkStep(copiedBytes)) ?? Infinity
           }),
-        compact: ({ gte, lt }) => this.#attempt(() => engine.compactRange(gte, lt)),
+        compact: (range) => this.#compact(range),
         fail: (error) => this.fail(error),
       },
       options.writeBufferBytes ?? WRITE_BUFFER_BYTES,
@@ -143,7 +145,7 @@ export class Database {
   async write(fill: (batch: Batch) => void): Promise<void> {
     const delay = this.#reclaimer.backpressure()
     if (delay !== null) await delay
-    if (this.#engine.needsReopening && this.#running === 0 && !this.#failure && !this.#isClosed)
+    if (this.#engine.needsReopening && this.#compactions === 0 && !this.#failure && !this.#isClosed)
       this.#reopening ??= this.#reopen()
     if (this.#reopening !== null) await this.#reopening
     if (this.#failure !== null) throw this.#failure
@@ -172,12 +174,10 @@ export class Database {
    * Compacts a range whose keys were all deleted, or else the entire database, to reclaim space. Rejects with
    * the cause `ENOSPC` if that might not fit.
    */
-  rewrite(deleted?: KeyRange): Promise<void> {
-    const { gte, lt } = deleted ?? ALL_KEYS
-    return this.#attempt(async () => {
-      await this.#space?.check(deleted ? await this.tableBytes(deleted) : 0)
-      await this.#engine.compactRange(gte, lt)
-    })
+  async rewrite(deleted?: KeyRange): Promise<void> {
+    const deletedBytes = deleted ? await this.tableBytes(deleted) : 0
+    await this.#attempt(async () => await this.#space?.check(deletedBytes))
+    await this.#compact(deleted ?? ALL_KEYS)
   }
 
   /**
@@ -219,7 +219,14 @@ export class Database {
     })
   }
 
+  async #compact({ gte, lt }: KeyRange): Promise<void> {
+    this.#compactions += 1
+    await this.#attempt(() => this.#engine.compactRange(gte, lt)).finally(() => this.#compactions--)
+  }
+
+  /** New operations wait for this, so it must not start during a compaction, which can take long. */
   async #reopen(): Promise<void> {
+    if (this.#running > 0) await new Promise<void>((resolve) => (this.#onIdle = resolve))
     try {
       // An empty range only flushes the memtable, so that there is no log to recover.
       await this.#engine.compactRange(ALL_KEYS.gte, ALL_KEYS.gte)
@@ -260,16 +267,16 @@ export class Database {
 
   /** Uses the engine, and wraps its errors in a StorageError that includes the directory. */
   async #attempt<T>(work: () => Promise<T>): Promise<T> {
+    if (this.#reopening !== null) await this.#reopening
     this.#running += 1
     try {
-      if (this.#reopening !== null) await this.#reopening
       return await work()
     } catch (cause) {
       if ((cause as { code?: unknown }).code === 'LEVEL_CORRUPTION')
         throw this.corruption('the database engine cannot read it', cause)
       throw ioFailed(this.location, cause)
     } finally {
-      this.#running -= 1
+      if (--this.#running === 0) this.#onIdle?.()
     }
   }
 }

@@ -28,8 +28,8 @@ const ROCKSDB_FILE = /^(?:rocksdb\.lock|IDENTITY|OPTIONS-\d+(?:\.dbtmp)?|LOG\.ol
 const DATA_FILE = /^\d+\.(?:log|ldb|sst)$/
 /** Files that are created only after CURRENT. */
 const LATER_FILE = /^(?:snapshot-|MANIFEST-(?!0*1$)|\d+\.(?:log|ldb|sst)$)/
-/** The size of the log after the write that initializes a database. */
-const FIRST_WRITE_BYTES = 75
+/** Exists during the first write, because a crash can tear that write, which would look like lost data. */
+const INITIALIZING_FILE = '.initializing'
 
 export interface DirectoryOptions {
   readonly fsync: boolean
@@ -105,7 +105,14 @@ async function openLocked(
     })
     // Sync after opening, or a power loss could resurrect log files that LevelDB just deleted.
     if (fsync) await attempt(location, () => syncPath(location))
-    await checkFormat(database, before, options)
+    const wasInterrupted = names.includes(INITIALIZING_FILE)
+    const isNew = !(await checkFormat(database, options))
+    if (isNew) {
+      if ((before.hasData && !wasInterrupted) || !options.createIfMissing)
+        throw lostDataError(location)
+      await attempt(location, () => initialize(database, fileSystem, options))
+    }
+    if (isNew || wasInterrupted) await attempt(location, () => fileSystem.remove(INITIALIZING_FILE))
     return database
   } catch (error) {
     await closeAfterError(engine)
@@ -143,7 +150,7 @@ async function openEngine(
 interface Inspection {
   /** Whether the engine finished initializing the directory. */
   readonly hasEngine: boolean
-  /** Whether any log or table file has more than the first write, which a crash can tear. */
+  /** Whether any log or table file is non-empty. */
   readonly hasData: boolean
 }
 
@@ -159,7 +166,7 @@ async function inspect(location: string, engine: EngineName): Promise<Inspection
   if (foreign !== undefined) throw foreignFileError(location, foreign)
   checkEngine(location, names, engine)
   const paths = names.filter((name) => DATA_FILE.test(name)).map((name) => join(location, name))
-  const hasData = (await Promise.all(paths.map(readSize))).some((size) => size > FIRST_WRITE_BYTES)
+  const hasData = (await Promise.all(paths.map(readSize))).some((size) => size > 0)
   const hasEngine = names.includes('CURRENT')
   const corruption =
     !hasEngine && names.some((name) => LATER_FILE.test(name))
@@ -189,15 +196,15 @@ async function readSize(path: string): Promise<number> {
   return (await stat(path).catch(ignoreMissing))?.size ?? 0
 }
 
+/** Returns false if the database is empty. */
 async function checkFormat(
   database: Database,
-  before: Inspection,
-  { createIfMissing, isShared = false }: DirectoryOptions,
-): Promise<void> {
+  { isShared = false }: DirectoryOptions,
+): Promise<boolean> {
   const { location } = database
   const version = await database.read(FORMAT_KEY, (reader) => reader.u32())
   const supported = isShared ? SHARED_FORMAT_VERSION : FORMAT_VERSION
-  if (version === supported) return
+  if (version === supported) return true
   if (version === FORMAT_VERSION || version === SHARED_FORMAT_VERSION) {
     const [content, opener] = isShared
       ? ['one node', 'levelStorage']
@@ -211,9 +218,18 @@ async function checkFormat(
     throw new StorageError('NOT_A_STORAGE', "contains another application's database", {
       location,
     })
-  if (before.hasData || !createIfMissing) throw lostDataError(location)
+  return false
+}
+
+async function initialize(
+  database: Database,
+  fileSystem: FileSystem,
+  { fsync, isShared }: DirectoryOptions,
+): Promise<void> {
+  await (await fileSystem.create(INITIALIZING_FILE)).close()
+  if (fsync) await fileSystem.sync()
   await database.write((batch) => {
-    batch.put(FORMAT_KEY, (writer) => writer.u32(supported))
+    batch.put(FORMAT_KEY, (writer) => writer.u32(isShared ? SHARED_FORMAT_VERSION : FORMAT_VERSION))
     WriteSequence.create(batch)
   })
 }

@@ -92,7 +92,7 @@ describe('file names', () => {
     'an empty database is not initialized if %s has data',
     async (name) => {
       await createFiles('CURRENT', '000003.log')
-      await writeFile(join(location, name), Buffer.alloc(76, 'data'))
+      await writeFile(join(location, name), 'data')
       await expect(open()).rejects.toMatchObject(failure('CORRUPT', 'all its data is missing'))
       expect([disk.table.rows(), disk.calls.at(-1)]).toEqual([[], 'close'])
     },

@@ -10,6 +10,8 @@ const BASE_BYTES = 256 * MIB
 const MEMORY_PER_BYTE = 3
 /** A smaller store is not what fills the memory. */
 const MIN_BYTES = 16 * MIB
+/** The limit can change, but reading it takes system calls. */
+const CHECK_STEP_BYTES = 4 * MIB
 
 interface Host {
   readonly process: {
@@ -19,7 +21,7 @@ interface Host {
 }
 
 /** Covers all stores, because a process may run thousands of groups. */
-const usage = { bytes: 0, nextCheckBytes: MIN_BYTES, warnedBytes: 0 }
+const usage = { bytes: 0, checkedBytes: 0, warnedBytes: 0 }
 
 export function memoryWarning(stateMachine: KvStateMachine, report: Report): Disposable {
   let countedBytes = 0
@@ -29,9 +31,7 @@ export function memoryWarning(stateMachine: KvStateMachine, report: Report): Dis
     const bytes = isStopped ? 0 : stateMachine.sizeInUse
     usage.bytes += bytes - countedBytes
     countedBytes = bytes
-    if (usage.bytes < usage.warnedBytes / 2)
-      Object.assign(usage, { nextCheckBytes: MIN_BYTES, warnedBytes: 0 })
-    if (usage.bytes > usage.nextCheckBytes) check(report)
+    if (Math.abs(usage.bytes - usage.checkedBytes) >= CHECK_STEP_BYTES) check(report)
   }
   count()
   const stop = followChanges(stateMachine, count)
@@ -45,10 +45,12 @@ export function memoryWarning(stateMachine: KvStateMachine, report: Report): Dis
 }
 
 function check(report: Report): void {
+  usage.checkedBytes = usage.bytes
+  if (usage.bytes < usage.warnedBytes / 2) usage.warnedBytes = 0
+  if (usage.warnedBytes > 0 || usage.bytes < MIN_BYTES) return
   const limit = memoryLimit()
-  usage.nextCheckBytes = (limit - BASE_BYTES) / MEMORY_PER_BYTE
-  if (usage.bytes <= usage.nextCheckBytes) return
-  Object.assign(usage, { nextCheckBytes: Infinity, warnedBytes: usage.bytes })
+  if (BASE_BYTES + MEMORY_PER_BYTE * usage.bytes <= limit) return
+  usage.warnedBytes = usage.bytes
   report(
     'memory',
     `the keys, values and history in memory have reached ${Math.round(usage.bytes / MIB)} MiB. They can need three times that, and this process may use only ${Math.round(limit / MIB)} MiB. ` +

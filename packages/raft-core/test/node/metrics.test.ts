@@ -134,3 +134,15 @@ test('formatMetrics escapes descriptions and labels', () => {
     '',
   ])
 })
+
+test("a node reports its storage's size, unless that cannot be measured", async () => {
+  await using world = await World.of(['a'])
+  const { node, storage } = world.at('a')
+  const bytesOnDisk = vi.fn(() => 123)
+  Object.assign(storage, { bytesOnDisk })
+  expect(seriesOf(node)).toMatchObject({ storage_bytes: 123 })
+  bytesOnDisk.mockImplementation(() => {
+    throw new Error('input/output error')
+  })
+  expect(seriesOf(node)).not.toHaveProperty('storage_bytes')
+})

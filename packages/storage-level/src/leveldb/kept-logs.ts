@@ -9,6 +9,7 @@
  */
 import { link, readFile, stat, writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
+import { isDiskLow } from '@coracle/raft-core/internal'
 import type { Engine } from '../engine.ts'
 import { type FileSystem, fileSystemAt } from '../file-system.ts'
 import { logName, logNumbers } from '../journal.ts'
@@ -27,6 +28,9 @@ export class KeptLogs {
   readonly #fsync: boolean
   /** From the oldest to the newest. */
   readonly #logs: Uint8Array[] = []
+  /** The logs that are kept only in memory, by name, from the newest to the oldest. */
+  readonly #unsaved = new Map<string, Uint8Array>()
+  #sequenceBefore = 0
 
   constructor(location: string, fsync: boolean) {
     this.#location = location
@@ -38,6 +42,7 @@ export class KeptLogs {
   async keep(): Promise<void> {
     const manifest = await readCurrentManifest(this.#location)
     if (manifest === null) return
+    this.#sequenceBefore = manifest.lastSequence
     const numbers = logNumbers(await this.#files.list()).filter((each) => each >= manifest.oldest)
     for (const [position, number] of [...numbers.entries()].reverse()) {
       const log = join(this.#location, logName(number))
@@ -45,7 +50,7 @@ export class KeptLogs {
       if (bytes.length === 0) continue
       const name = `${KEPT_PREFIX}${manifest.nextFile}-${position}`
       // File systems without hard links report many different errors.
-      await link(log, join(this.#location, name)).catch(() => this.#writeCopy(name, bytes))
+      await link(log, join(this.#location, name)).catch(() => this.#copyIfItFits(name, bytes))
       await this.#sync()
       this.#logs.unshift(bytes)
     }
@@ -58,12 +63,15 @@ export class KeptLogs {
     if (last === undefined) return true
     const manifest = await readCurrentManifest(this.#location)
     if (manifest === null || manifest.lastSequence < lastSequenceOf(last)) return false
-    // LevelDB stops reading a log at its first error, but continues with the next log.
-    return logs.length === 1 || (await hasChanges(engine, logs.flat()))
+    // The sequence number proves nothing if a compaction had recorded it before. Nor does it for an
+    // older log, because LevelDB continues with the next log after an error.
+    const isProven = logs.length === 1 && this.#sequenceBefore < lastSequenceOf(last)
+    return isProven || (await hasChanges(engine, logs.flat()))
   }
 
   /** Makes the next open replay the kept logs, unless they are outdated. */
   async putBack(): Promise<void> {
+    for (const [name, bytes] of this.#unsaved) await this.#writeCopy(name, bytes)
     const manifest = await readCurrentManifest(this.#location)
     if (manifest !== null && !manifest.hasFlushed && (await this.#areLogsEmpty(manifest.oldest))) {
       for (const name of (await this.#list()).reverse()) {
@@ -94,6 +102,14 @@ export class KeptLogs {
   async #list(): Promise<string[]> {
     const names = (await this.#files.list()).filter((name) => name.startsWith(KEPT_PREFIX))
     return names.sort((a, b) => positionOf(a) - positionOf(b))
+  }
+
+  /** A copy must not take the space for the tables that LevelDB makes of the logs. */
+  async #copyIfItFits(name: string, bytes: Uint8Array): Promise<void> {
+    const space = await this.#files.space()
+    if (this.#unsaved.size > 0 || (space !== null && isDiskLow(space)))
+      this.#unsaved.set(name, bytes)
+    else await this.#writeCopy(name, bytes)
   }
 
   async #writeCopy(name: string, bytes: Uint8Array): Promise<void> {

@@ -97,6 +97,7 @@ export class LevelDbEngine implements Engine {
   }
 
   async close(): Promise<void> {
+    await this.#guard.settled()
     await this.#opened?.close()
     // The next start deletes the file if this fails.
     await Promise.allSettled([this.#guard.release()])

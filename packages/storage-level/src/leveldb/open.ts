@@ -1,7 +1,7 @@
 /** Opens LevelDB so that an I/O error or a crash at any step loses no write. */
 import { StorageError } from '@coracle/raft-core'
 import type { ClassicLevel } from 'classic-level'
-import { closeAfterError } from '../errors.ts'
+import { closeAfterError, ignoreMissing } from '../errors.ts'
 import { type FileSystem, fileSystemAt } from '../file-system.ts'
 import { logName, logNumbers } from '../journal.ts'
 import { readCurrentManifest } from '../manifest.ts'
@@ -20,7 +20,7 @@ export async function openSafely(location: string, fsync: boolean, open: Open): 
   const hasKeptLogs = names.some((name) => name.startsWith(KEPT_PREFIX))
   const isUnfinished = await isUnfinishedCreation(location, files, names)
 
-  if (owners.length > 0 || hasKeptLogs || isUnfinished) await checkUnlocked(open)
+  if (owners.length > 0 || hasKeptLogs || isUnfinished) await checkUnlocked(open, files)
   // A previous owner may still run without its lock. It must stop acknowledging before its log is read.
   for (const name of owners) await files.remove(name)
   if (hasKeptLogs) await logs.putBack()
@@ -52,10 +52,12 @@ export async function openSafely(location: string, fsync: boolean, open: Open): 
 }
 
 /** With these options, LevelDB takes its lock, and then always fails with an error that has no code. */
-async function checkUnlocked(open: Open): Promise<void> {
+async function checkUnlocked(open: Open, files: FileSystem): Promise<void> {
   await open({ createIfMissing: false, errorIfExists: true }).catch((error: Error) => {
     if ((error.cause as { code?: unknown } | undefined)?.code !== undefined) throw error
   })
+  // Undo the rotation, or the next open would overwrite the messages of the run that crashed.
+  await files.rename('LOG.old', 'LOG').catch(ignoreMissing)
 }
 
 /**

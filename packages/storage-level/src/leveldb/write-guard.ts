@@ -3,6 +3,7 @@ import { accessSync, statSync } from 'node:fs'
 import { readFile, writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import { StorageError } from '@coracle/raft-core'
+import type { EngineBatch } from '../engine.ts'
 import { type FileSystem, fileSystemAt } from '../file-system.ts'
 import { logName, logNumbers } from '../journal.ts'
 
@@ -26,8 +27,8 @@ export class WriteGuard {
   /** The newest log whose name is durable. */
   #logPath = ''
   #logBytes = 0
-  #started = 0
-  #running = 0
+  #lastWrite: Promise<void> = Promise.resolve()
+  #pending = 0
 
   constructor(location: string) {
     this.#location = location
@@ -46,29 +47,30 @@ export class WriteGuard {
     return this.#files.remove(this.#owner)
   }
 
-  async write(
-    batch: { write(options: { sync: boolean }): Promise<void> },
-    sync: boolean,
-  ): Promise<void> {
-    const number = ++this.#started
-    const isFirst = this.#running++ === 0
-    try {
-      await batch.write({ sync })
-      if (isMissing(this.#ownerPath)) throw this.#takenOverError()
-      // If no other write can have extended the known log, its growth shows that this write is in it.
-      const before = this.#logBytes
-      this.#logBytes = sizeOf(this.#logPath)
-      const isAlone = isFirst && number === this.#started
-      if (!(isAlone && this.#logBytes > before)) await this.#findLog(sync)
-    } finally {
-      this.#running -= 1
-    }
+  /** Runs one write at a time, so that growth of the known log shows that the write is in it. */
+  write(batch: Pick<EngineBatch, 'write'>, sync: boolean): Promise<void> {
+    const run = (): Promise<void> => this.#write(batch, sync)
+    // After a failure, all later writes fail too.
+    return (this.#lastWrite = this.#pending++ === 0 ? run() : this.#lastWrite.then(run))
+  }
+
+  async settled(): Promise<void> {
+    await Promise.allSettled([this.#lastWrite])
   }
 
   /** Earlier releases and other programs leave the owner file, but LevelDB replaces the manifest. */
   checkOwner(): void {
     if (isMissing(this.#ownerPath) || isMissing(join(this.#location, this.#manifest)))
       throw this.#takenOverError()
+  }
+
+  async #write(batch: Pick<EngineBatch, 'write'>, sync: boolean): Promise<void> {
+    await batch.write({ sync })
+    if (isMissing(this.#ownerPath)) throw this.#takenOverError()
+    const before = this.#logBytes
+    this.#logBytes = sizeOf(this.#logPath)
+    if (!(this.#logBytes > before)) await this.#findLog(sync)
+    this.#pending -= 1
   }
 
   async #findLog(sync: boolean): Promise<void> {

@@ -70,9 +70,17 @@ const SECTIONS: Readonly<Record<string, Section>> = {
     'skip-client-san-verification': 'peer-skip-client-san-verification',
     'auto-tls': 'peer-auto-tls',
   },
-  // etcd has no keys for revocation lists, but reads the names of its Go fields.
-  clienttlsinfo: { crlfile: 'client-crl-file' },
-  peertlsinfo: { crlfile: 'peer-crl-file' },
+  // etcd also reads the names of its Go fields, which are the only way to set a revocation list.
+  clienttlsinfo: {
+    crlfile: 'client-crl-file',
+    allowedcn: 'client-cert-allowed-cn',
+    allowedhostname: 'client-cert-allowed-hostname',
+  },
+  peertlsinfo: {
+    crlfile: 'peer-crl-file',
+    allowedcn: 'peer-cert-allowed-cn',
+    allowedhostname: 'peer-cert-allowed-hostname',
+  },
   'socket-options': {
     'reuse-port': 'socket-reuse-port',
     'reuse-address': 'socket-reuse-address',
@@ -173,6 +181,8 @@ class Reader {
       if (seen.has(found)) this.warn(at, `duplicate key ${found}: the last value is used`)
       seen.add(found)
       const value = this.#resolveAlias(pair.value, document, at)
+      if (found.includes('allowed') && isScalar(value) && value.value === '')
+        this.warn(at, `${found} is empty, so every name is allowed`)
       if (isEmpty(value)) return []
       if (typeof meaning === 'string')
         return [
@@ -246,6 +256,8 @@ class Reader {
       // A template with an unset variable yields `['']`, which would allow every name.
       if (name.includes('-allowed-') && value.items.length > 0 && splitList(text).length === 0)
         throw this.wrong(at, `${name} has only empty names: add a name, or remove the key`)
+      if (name.includes('-allowed-') && value.items.some((item) => String(item).includes(',')))
+        throw this.wrong(at, `a name in ${name} contains a comma: use one list item per name`)
       return text
     }
     if (!isScalar(value)) throw this.wrong(at, `${name} must be a value or a list of values`)

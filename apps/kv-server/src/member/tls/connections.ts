@@ -102,12 +102,16 @@ function findRevoked(
   { authorities, revocationLists }: Certificates['material'],
 ): X509Certificate | undefined {
   if (revocationLists.length === 0) return undefined
+  const isRevoked = (each: X509Certificate): boolean =>
+    revocationLists.some((list) => list.revokes(each))
   const chain = new Set([certificate])
   for (const each of chain) {
-    if (revocationLists.some((list) => list.revokes(each))) return each
+    if (isRevoked(each)) return each
     if (each.issuerCertificate) chain.add(each.issuerCertificate)
-    for (const ca of authorities)
-      if (each.checkIssued(ca) && each.verify(ca.publicKey)) chain.add(ca)
+    const issuers = authorities.filter((ca) => each.checkIssued(ca) && each.verify(ca.publicKey))
+    // The file may still have the revoked predecessor of a CA that was reissued with the same key.
+    const valid = issuers.filter((ca) => !isRevoked(ca))
+    for (const ca of valid.length > 0 ? valid : issuers) chain.add(ca)
   }
   return undefined
 }

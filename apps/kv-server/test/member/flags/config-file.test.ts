@@ -226,6 +226,7 @@ listen-client-urls: https://127.0.0.1:2379
     ['<<: text', ':1: << must refer to another mapping'],
     ['peer-transport-security: &a { <<: *a }', ':1: << must refer to another mapping'],
     ["peer-transport-security: { allowed-cn: [''] }", ':1: peer-cert-allowed-cn has only empty'],
+    ["client-transport-security: { allowed-cn: ['a,b'] }", 'contains a comma'],
     ['- name', 'must be a mapping of names to values'],
     ['config-file: other.yml', 'is not allowed in a configuration file'],
     ['discovery: https://discovery.etcd.io/x', ':1: discovery is not supported'],
@@ -260,4 +261,12 @@ test.each([
   '<<: { name: b, name: a }',
 ])('a merge key yields to explicit keys and to earlier sources: %j', (text) => {
   expect(read(text)).toMatchObject({ config: { name: 'a' }, warnings: [] })
+})
+
+test.each([
+  ['ClientTLSInfo: { AllowedCN: a }', '--client-cert-allowed-cn'],
+  ['PeerTLSInfo: { AllowedHostname: a }', '--peer-cert-allowed-hostname'],
+  ["client-transport-security: { allowed-cn: '' }", 'every name is allowed'],
+])('an allowlist without an effect causes a warning: %s', (text, warning) => {
+  expect(read(text).warnings).toEqual([expect.stringContaining(warning)])
 })
