@@ -50,6 +50,7 @@ const revoked = [
   sending(belowRetired.issue(), belowRetired.ca, retired.ca),
 ]
 const bundle = root.write('bundle.pem', retired.ca + root.ca)
+const reissued = root.write('reissued.pem', root.reissue(retired.ca) + retired.ca + root.ca)
 const tls = { ca: root.ca, cert: server.cert, key: server.key }
 const mutual = { ...tls, requestCert: true }
 
@@ -108,6 +109,7 @@ function tlsRows(side: 'client' | 'peer'): Row[] {
     ],
     ['crl-file', set(crl), kept, revoked],
     ['crl-file, for a CA in the CA file', set({ ...crl, [ca]: bundle }), app, [orphan]],
+    ['crl-file, for a reissued CA', set({ ...crl, [ca]: reissued }), orphan, [other]],
     ['tls-min-version', set({ 'tls-min-version': 'TLS1.3' }), tls13, [tls12()]],
     [
       'tls-max-version and cipher-suites',
@@ -125,6 +127,13 @@ function tlsRows(side: 'client' | 'peer'): Row[] {
     [
       'YAML CRLFile',
       set({}, `${side}TLSInfo: { CRLFile: ${JSON.stringify(crlFile)} }`),
+      app,
+      [other],
+    ],
+    ['YAML AllowedCN', set({}, `${side}TLSInfo: { AllowedCN: app }`), app, [other]],
+    [
+      'YAML AllowedHostname',
+      set({}, `${side}TLSInfo: { AllowedHostname: app.example }`),
       app,
       [other],
     ],

@@ -3,7 +3,9 @@ import { X509Certificate } from 'node:crypto'
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
+import { AsnConvert } from '@peculiar/asn1-schema'
 import {
+  Certificate,
   CertificateList,
   RevokedCertificate,
   TBSCertList,
@@ -66,6 +68,14 @@ export class Authority implements Disposable {
       cert: issued.certificatePem,
       key: issued.keyPem,
     }
+  }
+
+  /** Returns the same certificate with another serial number. */
+  reissue(cert: string): string {
+    const certificate = AsnConvert.parse(new X509Certificate(cert).raw, Certificate)
+    certificate.tbsCertificate.serialNumber = Uint8Array.of(1).buffer
+    certificate.signatureValue = signStructure(certificate.tbsCertificate, this.#issuer.key)
+    return pem('CERTIFICATE', certificate)
   }
 
   /** Writes a certificate revocation list, valid for one year by default. */

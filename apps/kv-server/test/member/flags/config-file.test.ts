@@ -263,10 +263,7 @@ test.each([
   expect(read(text)).toMatchObject({ config: { name: 'a' }, warnings: [] })
 })
 
-test.each([
-  ['ClientTLSInfo: { AllowedCN: a }', '--client-cert-allowed-cn'],
-  ['PeerTLSInfo: { AllowedHostname: a }', '--peer-cert-allowed-hostname'],
-  ["client-transport-security: { allowed-cn: '' }", 'every name is allowed'],
-])('an allowlist without an effect causes a warning: %s', (text, warning) => {
-  expect(read(text).warnings).toEqual([expect.stringContaining(warning)])
+test('an allowlist that is an empty string causes a warning', () => {
+  const { warnings } = read("client-transport-security: { allowed-cn: '' }")
+  expect(warnings).toEqual([expect.stringContaining('every name is allowed')])
 })
