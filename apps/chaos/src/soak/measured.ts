@@ -4,7 +4,6 @@ import { appendFileSync, readdirSync, readFileSync, statSync } from 'node:fs'
 import { readFile, rm } from 'node:fs/promises'
 import { join } from 'node:path'
 import { Child, describeExit } from '@coracle/tooling-processes'
-import type { CoreCommand } from './core/service.ts'
 import { type HeapSnapshot, summarizeHeap } from './heap.ts'
 import { retry, STALL_LIMIT_MS } from './retry.ts'
 import type { Command } from './service.ts'
@@ -19,7 +18,7 @@ interface MeasuredOptions {
   readonly disks?: Readonly<Record<string, string>>
 }
 
-export class MeasuredProcess implements AsyncDisposable {
+export class MeasuredProcess<Request = Command> implements AsyncDisposable {
   readonly name: string
   readonly #disks: Readonly<Record<string, string>>
   readonly #snapshot: string
@@ -55,7 +54,7 @@ export class MeasuredProcess implements AsyncDisposable {
     )
   }
 
-  run(command: Command | CoreCommand): Promise<void> {
+  run(command: Request): Promise<void> {
     this.#child.enter(JSON.stringify(command))
     return this.done()
   }

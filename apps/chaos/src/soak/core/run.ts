@@ -7,8 +7,11 @@ import { planCluster } from '@coracle/tooling-processes'
 import { type Sample, SAMPLES, SAMPLES_FILE } from '../growth.ts'
 import { fileSizes, MeasuredProcess } from '../measured.ts'
 import { retry } from '../retry.ts'
+import type { CoreCommand } from './service.ts'
 import type { MemberConfig } from './stacks.ts'
 import { VALUE_SIZES } from './values.ts'
+
+type Member = MeasuredProcess<CoreCommand>
 
 interface CoreOptions {
   readonly stack: string
@@ -54,7 +57,7 @@ export async function soakCore(options: CoreOptions): Promise<void> {
 async function planMembers({
   stack,
   directory,
-}: CoreOptions): Promise<(index: number) => Promise<MeasuredProcess>> {
+}: CoreOptions): Promise<(index: number) => Promise<Member>> {
   const { members } = await planCluster(directory)
   const peers = members.map(({ name, peerPort }) => ({
     id: name,
@@ -67,7 +70,7 @@ async function planMembers({
     const data = join(directory, name)
     const config: MemberConfig = { stack, id: name, port: peerPort, peers, directory: data }
     const args = [service, JSON.stringify(config)]
-    const member = new MeasuredProcess({ name, directory, args, disks: { data } })
+    const member = new MeasuredProcess<CoreCommand>({ name, directory, args, disks: { data } })
     await Promise.race([member.done(), member.failure()])
     return member
   }
@@ -75,18 +78,13 @@ async function planMembers({
 
 /** Each writer forwards half of the cycles to the other, so that all samples have the same load. */
 async function runSample(
-  [one, other]: readonly [MeasuredProcess, MeasuredProcess],
-  third: MeasuredProcess | null,
+  [one, other]: readonly [Member, Member],
+  third: Member | null,
   { directory, first, count }: { directory: string; first: number; count: number },
 ): Promise<Record<string, Record<string, number>>> {
   const members = third ? [one, other, third] : [one, other]
   const cpuMsBefore = members.map((member) => member.cpuMs())
-  const write = async (
-    writer: MeasuredProcess,
-    leader: MeasuredProcess,
-    from: number,
-    to: number,
-  ): Promise<void> => {
+  const write = async (writer: Member, leader: Member, from: number, to: number): Promise<void> => {
     await Promise.all(members.map((member) => member.run({ type: 'lead', leader: leader.name })))
     const writing = writer.run({ type: 'write', first: first + from, count: to - from })
     await Promise.all([writing, leader.run({ type: 'backup' })])
