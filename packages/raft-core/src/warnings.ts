@@ -1,5 +1,4 @@
 /** Reports likely mistakes, and problems that no call can report as an error. */
-import { type Environment, systemEnvironment } from './environment.ts'
 
 /** Receives a warning. Must not throw. */
 export type Warn = (message: string) => void
@@ -40,7 +39,7 @@ const LIMIT_PERIOD_MS = 60_000
 export type WarningLimit = (kind: string, message: string, warn: Warn) => void
 
 /** Keeps one cause from producing a warning for each of thousands of groups or calls. */
-export function warningLimit(clock: Pick<Environment, 'now'>): WarningLimit {
+export function warningLimit(clock: { now(): number }): WarningLimit {
   const counts = new Map<string, number>()
   let resetAtMs = -Infinity
   return (kind, message, warn) => {
@@ -59,7 +58,8 @@ export function warningLimit(clock: Pick<Environment, 'now'>): WarningLimit {
 let processLimit: WarningLimit | undefined
 
 function emitUnlessRepeated(message: string): void {
-  processLimit ??= warningLimit(systemEnvironment())
+  // These callers have no environment, and the time affects nothing but the process's own warnings.
+  processLimit ??= warningLimit(Date)
   processLimit(message, message, emitWarning)
 }
 

@@ -184,7 +184,7 @@ export class Database {
    * Frees the space of a range whose keys were all deleted, once enough has accumulated. It replaces an earlier
    * range with the same start. An error fails the next write. `onDone` follows the compactions that are due.
    */
-  reclaim(deleted: KeyRange, onDone?: () => void): void {
+  reclaim(deleted: KeyRange, onDone: () => void = () => {}): void {
     this.#reclaimer.add(deleted).then(onDone, onDone)
   }
 

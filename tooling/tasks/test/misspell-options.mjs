@@ -22,8 +22,12 @@ const directory = () => mkdtempSync('./data-')
 const located = () => ({ location: directory() })
 const transport = () => memoryNetwork().transport('a')
 const stateful = () => ({ stateMachine: kvStateMachine() })
-const node = () => [{ id: 'a', membership: [peer], storage: memoryStorage(), transport: transport(), ...stateful() }]
-const network = () => [{ id: 'a', cluster: 'test', listen: { host: '127.0.0.1', port: 0 }, tls: { ...pem } }]
+const node = () => [
+  { id: 'a', membership: [peer], storage: memoryStorage(), transport: transport(), ...stateful() },
+]
+const network = () => [
+  { id: 'a', cluster: 'test', listen: { host: '127.0.0.1', port: 0 }, tls: { ...pem } },
+]
 const machine = () => defineMachine({ initial: () => ({}), commands: {} })
 const archive = { from: directory() }
 const task = () => {
@@ -37,7 +41,15 @@ const ARGUMENTS = {
   startKvStore: node,
   tcpTransport: network,
   grpcTransport: network,
-  startGroupHost: () => [{ id: 'a', peers: [peer], transport: transport(), disk: sharedLevelStorage(located()), start: task }],
+  startGroupHost: () => [
+    {
+      id: 'a',
+      peers: [peer],
+      transport: transport(),
+      disk: sharedLevelStorage(located()),
+      start: task,
+    },
+  ],
   sharedTransport: () => [transport()],
   runWhileLeader: async () => [await create('raft-core', 'startNode'), task],
   copyStorage: () => [memoryStorage(), memoryStorage()],
@@ -55,7 +67,10 @@ const ARGUMENTS = {
   restoreBackup: async () => [(await create('replica', 'startReplica')).backup()],
   startEmbedded: () => [located()],
   recoverEmbedded: () => [located()],
-  restoreEmbedded: async () => [(await create('embedded', 'startEmbedded')).member.backup(), located()],
+  restoreEmbedded: async () => [
+    (await create('embedded', 'startEmbedded')).member.backup(),
+    located(),
+  ],
   restoreEmbeddedAt: () => [{ ...located(), ...archive }],
   startReplica: () => [machine(), located()],
   testReplicas: () => [machine()],
@@ -80,9 +95,9 @@ const ARGUMENTS = {
   'coordination.lead': () => ['a', {}, task],
   'coordination.schedule': () => ['a', {}, task],
   'database.transaction': () => [task],
-'database.checkIndex': () => ['a.b'],
-'database.dropIndex': () => ['a.b'],
-'database.importRows': () => ['a', noChunks()],
+  'database.checkIndex': () => ['a.b'],
+  'database.dropIndex': () => ['a.b'],
+  'database.importRows': () => ['a', noChunks()],
   'database.read': () => [task],
   'database.watch': () => [task],
   'database.work': () => ['jobs', task],

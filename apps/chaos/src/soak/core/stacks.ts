@@ -20,7 +20,10 @@ export interface MemberConfig {
 export interface Member {
   readonly kv: RunningKvStore
   /** Creates a group, passes its store to `use`, and deletes it. */
-  withGroup?(name: string, use: (kv: RunningKvStore) => Promise<unknown>): Promise<void>
+  readonly withGroup?: (
+    name: string,
+    use: (kv: RunningKvStore) => Promise<unknown>,
+  ) => Promise<void>
 }
 
 /** These bound the retained data, however fast the machine is. */
@@ -78,8 +81,8 @@ async function startHost(config: MemberConfig): Promise<Member> {
 }
 
 function rocksDbStorage(config: MemberConfig): Storage {
-  const require = createRequire(join(process.env['CORACLE_ROCKSDB'] ?? '', 'package.json'))
-  return levelStorage({ ...logOf(config), rocksdb: require('@harperfast/rocksdb-js') as object })
+  const load = createRequire(join(process.env['CORACLE_ROCKSDB'] ?? '', 'package.json'))
+  return levelStorage({ ...logOf(config), rocksdb: load('@harperfast/rocksdb-js') as object })
 }
 
 function logOf({ directory }: MemberConfig): { location: string } {

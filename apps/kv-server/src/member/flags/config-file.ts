@@ -171,6 +171,11 @@ class Reader {
     return this.#listPairs(map, document).flatMap((pair) => {
       const { name: found, at } = readKey(pair)
       const meaning = this.#resolveKey(found, section)
+      if (meaning === null && /crl.?file/.test(found) && !isEmpty(pair.value))
+        throw this.wrong(
+          at,
+          `${found} would revoke no certificate here: set client-crl-file or peer-crl-file at the top level`,
+        )
       if (meaning === null) {
         this.warn(
           at,

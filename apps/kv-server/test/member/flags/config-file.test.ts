@@ -227,6 +227,7 @@ listen-client-urls: https://127.0.0.1:2379
     ['peer-transport-security: &a { <<: *a }', ':1: << must refer to another mapping'],
     ["peer-transport-security: { allowed-cn: [''] }", ':1: peer-cert-allowed-cn has only empty'],
     ["client-transport-security: { allowed-cn: ['a,b'] }", 'contains a comma'],
+    ['client-transport-security: { crl-file: a }', 'would revoke no certificate here'],
     ['- name', 'must be a mapping of names to values'],
     ['config-file: other.yml', 'is not allowed in a configuration file'],
     ['discovery: https://discovery.etcd.io/x', ':1: discovery is not supported'],
