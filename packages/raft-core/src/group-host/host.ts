@@ -87,6 +87,7 @@ export class Host<Group extends HostedGroup> implements HostContext<Group> {
       allowRollback: options.allowRollback ?? false,
       mayUnload: (options.unloadAfterMs ?? options.maxLoadedGroups) !== undefined,
     })
+    state.links.formerAddress = this.#rollbacks.formerAddress ??= this.#self.address
     this.unloadEpoch = this.#rollbacks.unloadEpoch
     this.#requests = new Requests(state, this.#calls(), (name, error) => this.#onError(name, error))
     this.replicas = new Replicas(this, this.#requests, stored.groups)
@@ -124,7 +125,7 @@ export class Host<Group extends HostedGroup> implements HostContext<Group> {
   setPeers(peers: readonly Peer[]): void {
     this.#peers = peers
     this.#self = peers.find(({ id }) => id === this.id) ?? this.#self
-    this.shared.links.restrictTo(peers)
+    this.shared.links.restrictTo([this.#self, ...peers])
     if (!this.signal.aborted) this.network.setPeers(peers)
   }
 
@@ -218,11 +219,18 @@ export class Host<Group extends HostedGroup> implements HostContext<Group> {
     if (!this.#isStarted) return
     if (this.isRestoring && this.awaitedPeers().length === 0) this.#rollbacks.endRestore()
     for (const each of [this.#maintenance, this.positions, this.unloading]) each.check()
+    this.#noteFormerAddress()
     if (this.#rollbacks.isChanged)
       this.#saving ??= this.#rollbacks.save().then(
         () => (this.#saving = null),
         (error: Error) => this.#stop(error),
       )
+  }
+
+  #noteFormerAddress(): void {
+    const { formerAddress } = this.shared.links
+    this.#rollbacks.isChanged ||= formerAddress !== this.#rollbacks.formerAddress
+    this.#rollbacks.formerAddress = formerAddress
   }
 
   #onError(name: string, error: unknown): void {
@@ -257,6 +265,7 @@ export class Host<Group extends HostedGroup> implements HostContext<Group> {
     this.#requests.close()
     await Promise.all([...disconnecting, replicas.close({ isOrderly: cause === null })])
     await attempt(network.close())
+    this.#noteFormerAddress()
     if (this.#isPrepared && this.#rollbacks.isChanged) await attempt(this.#rollbacks.save())
     await this.#saving
     this.#reportStop(cause ?? failures[0] ?? null)

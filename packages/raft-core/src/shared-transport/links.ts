@@ -101,6 +101,8 @@ export function checkPaused({ routes }: Link): void {
  */
 export class Links {
   readonly budget: BacklogBudget
+  /** An earlier address of this process. If it differs from the present one, the data may be a copy. */
+  formerAddress: string | undefined
   readonly #parts: Dependencies
   readonly #links = new Map<NodeId, Link>()
   /** The addresses of `restrictTo`, by process. */
@@ -131,6 +133,10 @@ export class Links {
     const listing = link.listings.get(address) ?? { count: 0, trusted: 0 }
     link.listings.set(address, listing)
     listing.count += 1
+    if (id === this.#parts.ownId && !this.#hasMoved && address !== this.formerAddress) {
+      this.formerAddress = address
+      this.#isChanged = true
+    }
     if (isTrusted && ++listing.trusted === 1) this.#isChanged = true
     // An address that a stranger has announced must not keep out the one from a membership.
     if (isTrusted && link.listings.get(link.address)?.trusted === 0) this.#use(link, address)
@@ -153,8 +159,9 @@ export class Links {
   }
 
   /**
-   * Connects only to these addresses, and to those that processes advertise themselves. In a copied
-   * directory, the stored addresses are those of the original processes. Takes effect in `announce`.
+   * If this process has a new address, connects only to these addresses, and to those that processes
+   * advertise themselves. In a copied directory, the stored addresses are those of the original
+   * processes. Takes effect in `announce`.
    */
   restrictTo(peers: readonly Peer[]): void {
     this.#allowed = new Map(peers.map(({ id, address }) => [id, address]))
@@ -197,8 +204,13 @@ export class Links {
     )
   }
 
+  get #hasMoved(): boolean {
+    const address = this.#allowed?.get(this.#parts.ownId)
+    return address !== undefined && address !== (this.formerAddress ?? address)
+  }
+
   #usableAddresses({ id, listings, advertised }: Link): readonly string[] {
-    const allowed = this.#allowed
+    const allowed = this.#hasMoved ? this.#allowed : null
     return [...listings.keys()].filter(
       (address) => allowed === null || address === allowed.get(id) || address === advertised,
     )

@@ -149,12 +149,23 @@ describe('hosts at new addresses', () => {
     const hosts = await startWithRoom()
     await hosts.stop('abc')
     const [peers, tried] = [peersOf(ids, ids), new Set()]
-    for (const id of ids) {
+    // At the second start, the group already has the new addresses.
+    for (const id of ids.repeat(2)) {
+      await hosts.stop(id)
       await hosts.start(id, { peers, transport: transportOf(hosts, id, ids, tried) })
       await pass(5_000)
     }
     expect(await hosts.read('a', 'room')).toEqual(['first'])
     expect(tried).toEqual(new Set(peers.map(({ address }) => address)))
+  })
+
+  test('are not confused with hosts whose peers omit each other', async () => {
+    const hosts = await startWithRoom()
+    await hosts.stop('abc')
+    for (const id of 'bc')
+      await hosts.start(id, { peers: peersOf(`a${id}`, ''), transport: transportOf(hosts, id, '') })
+    await pass(5_000)
+    expect(await hosts.read('b', 'room')).toEqual(['first'])
   })
 
   test.each(['abc', 'ab'])('are found by hosts with the outdated peers %s', async (ids) => {

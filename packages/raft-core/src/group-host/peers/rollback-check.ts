@@ -26,6 +26,7 @@ interface ProcessRecord {
   readonly accepted?: readonly (readonly [NodeId, WriteCount])[]
   /** The evidence of a rollback. It is stored, because the witness may be down at the next start. */
   readonly rollback?: string | undefined
+  readonly formerAddress?: string | undefined
   readonly unloadEpoch?: number | undefined
   /** The latest labels that `allowRollback` has had, oldest first. */
   readonly labels?: readonly string[]
@@ -42,6 +43,8 @@ export class RollbackCheck {
   rollback: string | undefined
   /** True if the stored record is outdated. */
   isChanged = true
+  /** See `Links`. It is stored, because the groups of a copy soon have its new address. */
+  formerAddress: string | undefined
   /**
    * The first of the consecutive runs that have unloaded replicas, or undefined if this run does not. Any
    * other run, such as one of release 0.8, may have changed a replica without updating its record.
@@ -91,6 +94,7 @@ export class RollbackCheck {
     const [hasGroups, writesAtStart] = [groups.length > 0, catalog.writes]
     this.#isUsed = () => hasGroups || catalog.writes > writesAtStart
     this.#id = id
+    this.formerAddress = stored.formerAddress
     this.#catalog = catalog
     // The number of writes distinguishes runs even if a test injects a constant `random`.
     this.#run = 1 + Math.floor(random * 2 ** 52) + catalog.writes
@@ -173,6 +177,7 @@ export class RollbackCheck {
       peers: [...this.#counts],
       accepted: [...this.#accepted],
       rollback: this.rollback,
+      formerAddress: this.formerAddress,
       unloadEpoch: this.unloadEpoch,
       labels: this.#labels,
       restoredWith: this.isRestoring && this.#hasLabel ? [...checked] : undefined,
