@@ -101,6 +101,9 @@ interface WithPriority {
   /**
    * Set if `priority` is 0 only because of the sender's `leaderPriority`, so that the sender can
    * replace a stalled leader. Older releases omit this field.
+   *
+   * With any other priority, it marks a learner that is still loading its state, and must not be
+   * promoted yet. Older releases neither send nor interpret that combination.
    */
   readonly standby?: true
 }

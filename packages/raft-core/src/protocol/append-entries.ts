@@ -1,7 +1,7 @@
 import { assert } from '../errors.ts'
 import type { AppendEntries, AppendEntriesReply } from '../messages.ts'
 import { type Entry, type NodeId, ORIGIN } from '../types.ts'
-import { advanceCatchUp } from './catch-up.ts'
+import { advanceCatchUp, reportedState } from './catch-up.ts'
 import { leaderCluster } from './cluster-id.ts'
 import { advanceCommitIndex, commitUpTo } from './commit.ts'
 import { ignore, send, sendWhenDurable } from './effects.ts'
@@ -9,7 +9,7 @@ import { adoptFirstEntry, initialVotersFor, needsFirstEntry } from './initial-vo
 import { appendToLog, truncateLog } from './log-changes.ts'
 import { recordReply } from './peers.ts'
 import { becomeProbe, becomeReplicate, type Progress } from './progress.ts'
-import { type RaftState, reportedPriority } from './state.ts'
+import type { RaftState } from './state.ts'
 import { continueTransfer, extendTransfer } from './transfer.ts'
 
 /** Implements the AppendEntries RPC for both leaders and followers (Fig. 2, §5.3). */
@@ -172,6 +172,6 @@ export function sendAppendReply(
     index: outcome.index,
     hint: outcome.hint,
     round: outcome.round,
-    ...reportedPriority(raft),
+    ...reportedState(raft),
   })
 }

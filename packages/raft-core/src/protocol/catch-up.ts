@@ -7,20 +7,32 @@
  * busy, distant peer always has many in flight.
  *
  * A peer acknowledges snapshots and entries before its state machine has loaded them, which can take
- * long or fail. It must therefore also report that it is healthy (see `reportedPriority`).
+ * long or fail. A learner therefore reports that it is still loading.
  */
+import type { HeartbeatReply } from '../messages.ts'
 import type { NodeId } from '../types.ts'
 import { isRecentlyActive } from './check-quorum.ts'
 import type { Progress } from './progress.ts'
-import { progressOf, type RaftState } from './state.ts'
+import { membership, progressOf, type RaftState, reportedPriority } from './state.ts'
 
 /** After this many slow rounds, the peer's pace is accepted, so that a slow link cannot prevent a promotion. */
 const MAX_SLOW_ROUNDS = 10
 
+/**
+ * Returns the fields in which a reply describes its sender. A learner is loading until it has applied its
+ * membership. Priority 0 cannot express that, because a node that is merely busy reports it too.
+ */
+export function reportedState(raft: RaftState): Pick<HeartbeatReply, 'priority' | 'standby'> {
+  const isLoading =
+    raft.appliedIndex < Math.max(raft.memberships.currentIndex, raft.log.compacted.index) &&
+    membership(raft).learners.includes(raft.id)
+  return isLoading ? { standby: true } : reportedPriority(raft)
+}
+
 /** The rule for every automatic promotion. */
 export function isCaughtUp(raft: RaftState, peer: Progress): boolean {
   return (
-    peer.isHealthy &&
+    !peer.isLoading &&
     isRecentlyActive(raft, peer) &&
     peer.catchUpTicks < peer.catchUpLimitTicks &&
     peer.matchIndex >= raft.memberships.currentIndex &&

@@ -1,4 +1,5 @@
 import type { Heartbeat, HeartbeatReply } from '../messages.ts'
+import { reportedState } from './catch-up.ts'
 import { leaderCluster } from './cluster-id.ts'
 import { adoptCommitIndex, commitIndexFor } from './commit.ts'
 import { send } from './effects.ts'
@@ -7,7 +8,7 @@ import { extendLease, promiseMs } from './lease.ts'
 import { recordReply } from './peers.ts'
 import type { Progress } from './progress.ts'
 import { recoverLostMessage } from './replicate.ts'
-import { ownAddress, type RaftState, reportedPriority } from './state.ts'
+import { ownAddress, type RaftState } from './state.ts'
 
 // Leader-side functions.
 
@@ -93,6 +94,6 @@ export function handleHeartbeat(raft: RaftState, message: Heartbeat): void {
     term: raft.term,
     round: message.round,
     promiseMs: promiseMs(raft),
-    ...reportedPriority(raft),
+    ...reportedState(raft),
   })
 }

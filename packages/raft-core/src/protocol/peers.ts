@@ -56,8 +56,10 @@ export function recordReply(
     return null
   }
   peer.silentTicks = 0
-  peer.priority = message.priority ?? DEFAULT_PRIORITY
-  peer.isHealthy = peer.priority > 0 || message.standby === true
+  const { priority = DEFAULT_PRIORITY, standby = false } = message
+  peer.isLoading = standby && priority > 0
+  peer.priority = peer.isLoading ? 0 : priority
+  peer.isHealthy = !peer.isLoading && (priority > 0 || standby)
   acknowledgeRound(raft, peer, message.round)
   return peer
 }

@@ -61,6 +61,8 @@ export interface Progress {
   priority: number
   /** Whether the follower's last reply showed that its disk and its state machine keep up. */
   isHealthy: boolean
+  /** Whether the last reply came from a learner that is still loading its state (see catch-up.ts). */
+  isLoading: boolean
   /**
    * How long the follower has been healthy while it has the entries that the leader cannot apply, in
    * ticks (see stalled-leader.ts).
@@ -118,8 +120,8 @@ export interface PeerStatus {
    */
   readonly foreign?: boolean
   /**
-   * Whether the peer has loaded its state and keeps up with the log, so that it could serve as a voter
-   * (thesis 4.2.1). Only custom `RaftNode` implementations can omit it.
+   * Whether the peer keeps up with the log, so that promoting it would not delay commits (thesis 4.2.1).
+   * A learner must also have loaded its state. Only custom `RaftNode` implementations can omit it.
    */
   readonly isCaughtUp?: boolean
 }
@@ -144,6 +146,7 @@ export function createProgress(id: NodeId, nextIndex: LogIndex, maxInflight: num
     wasFlowing: false,
     priority: DEFAULT_PRIORITY,
     isHealthy: true,
+    isLoading: false,
     aheadTicks: 0,
     steadyTicks: 0,
     leavingTicks: 0,

@@ -323,16 +323,15 @@ export function isApplyStalled({ unappliedTicks, options }: RaftState): boolean 
  * Returns the priority fields for this node's replies to the leader (see priority.ts).
  *
  * A node reports priority 0 if its state machine is lagging or loading a snapshot, or if its current or
- * previous disk write was slow. The leader then neither promotes it nor chooses it as a successor.
+ * previous disk write was slow. This keeps the leader from choosing an unhealthy successor.
  */
 export function reportedPriority(raft: RaftState): Pick<HeartbeatReply, 'priority' | 'standby'> {
   const { maxPromotionLag, electionTicks } = raft.options
   const isBehind =
     raft.commitIndex - raft.appliedIndex > maxPromotionLag || raft.unappliedTicks >= electionTicks
   const isLoading = raft.appliedIndex < raft.log.compacted.index
-  // Catch-up rounds measure a learner's pace, so that a slow disk cannot prevent its promotion.
-  const wasDiskSlow = raft.slowWrites > 0 && !membership(raft).learners.includes(raft.id)
-  if (isBehind || isLoading || isDiskStalled(raft) || wasDiskSlow) return { priority: 0 }
+  const isDiskSlow = isDiskStalled(raft) || raft.slowWrites > 0
+  if (isBehind || isLoading || isDiskSlow) return { priority: 0 }
   const priority = ownPriority(raft)
   if (priority === 0) return { priority, standby: true }
   return priority === DEFAULT_PRIORITY ? {} : { priority }

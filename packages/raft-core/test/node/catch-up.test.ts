@@ -150,3 +150,30 @@ test.each([
   await world.tick(3)
   expect([duringLoad, node.status().membership.voters]).toEqual([['a'], voters])
 })
+
+test('a learner is not promoted until it has applied the log', async () => {
+  await using world = await World.of(['a'])
+  const { node } = world.at('a')
+  watchOutcome(node.propose(text('x')))
+  const stateMachine = new ListMachine()
+  stateMachine.isAsync = stateMachine.applies.isShut = true
+  await world.start('b', { stateMachine, contacts: [{ id: 'a', address: 'at-a' }] })
+  watchOutcome(node.addMember({ id: 'b', address: 'at-b' }))
+  await world.tick(5)
+  const duringApply = node.status().membership.voters
+  stateMachine.applies.open()
+  await world.tick(3)
+  expect([duringApply, node.status().membership.voters]).toEqual([['a'], ['a', 'b']])
+})
+
+test.each(['learner', 'voter'])('a %s that reports being busy is caught up', async (part) => {
+  await using world = await World.of(['a'])
+  const { node, isCaughtUp } = await startLearner(world)
+  world.heal()
+  if (part === 'voter') watchOutcome(node.addMember({ id: 'b', address: 'at-b' }))
+  await world.tick(3)
+  const reply = world.sent.findLast((message) => message.type === 'heartbeat-reply')!
+  await world.deliver({ ...reply, priority: 0 })
+  expect(node.status().peers).toMatchObject([{ part }])
+  expect(isCaughtUp()).toBe(true)
+})
