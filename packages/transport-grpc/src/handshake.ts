@@ -82,7 +82,9 @@ export function readHello(metadata: Metadata, cluster: string, id: NodeId): Node
       `no common protocol version: the peer supports ${version}, this node ${VERSIONS}`,
     )
   if (theirs !== cluster)
-    return new Error(`wrong cluster: the peer belongs to ${theirs}, this node to ${cluster}`)
+    return new Error(
+      `wrong cluster: node ${from} belongs to ${theirs}, but node ${id} to ${cluster}`,
+    )
   if (to !== id) return new Error(`wrong node: the peer wants to reach ${to}, this is ${id}`)
   if (from === id)
     return new Error(`duplicate node id: the peer claims to be ${id}, which is this node`)

@@ -36,7 +36,11 @@ describe.each(PURPOSES)('invalid %s calls', (purpose) => {
 
   test.each([
     ['a generic gRPC client', new Metadata(), 'the peer did not identify itself'],
-    ['a node from another cluster', hello({ cluster: 'other' }), 'the peer belongs to other'],
+    [
+      'a node from another cluster',
+      hello({ cluster: 'other' }),
+      'node x belongs to other, but node b to test',
+    ],
     ['a node that dialled the wrong peer', hello({ to: 'c' }), 'wants to reach c, this is b'],
     ['a node with the same id', hello({ from: 'b' }), 'the peer claims to be b'],
     ['a node with an unsupported version', laterVersion, 'the peer supports 2'],

@@ -110,7 +110,7 @@ export function findRejection(hello: Hello, cluster: string, id: NodeId): string
   if (hello.minVersion > MAX_VERSION || hello.maxVersion < MIN_VERSION)
     return `no common protocol version: the peer supports ${hello.minVersion} to ${hello.maxVersion}, this node ${MIN_VERSION} to ${MAX_VERSION}`
   if (hello.cluster !== cluster)
-    return `wrong cluster: the peer belongs to ${hello.cluster}, this node to ${cluster}`
+    return `wrong cluster: node ${hello.from} belongs to ${hello.cluster}, but node ${id} to ${cluster}`
   if (hello.to !== id) return `wrong node: the peer wants to reach ${hello.to}, this is ${id}`
   if (hello.from === id) return `duplicate node id: the peer claims to be ${id}, which is this node`
   return null

@@ -26,7 +26,11 @@ describe('inbound connection validation', () => {
     ],
     ['a TLS client', new Uint8Array([0x16, 3, 1, 0, 5, 1, 0, 0, 1, 3]), 'the client uses TLS'],
     ['noise', new Uint8Array([0, 1, 2, 3]), 'not the peer protocol of Coracle'],
-    ['a node from another cluster', hello({ cluster: 'other' }), 'the peer belongs to other'],
+    [
+      'a node from another cluster',
+      hello({ cluster: 'other' }),
+      'node x belongs to other, but node b to test',
+    ],
     ['a node that dialled the wrong peer', hello({ to: 'c' }), 'wants to reach c, this is b'],
     ['a node with the same id', hello({ from: 'b' }), 'the peer claims to be b'],
     [

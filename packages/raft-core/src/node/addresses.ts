@@ -1,7 +1,8 @@
 import type { Transport } from '../contracts/transport.ts'
 import type { Heartbeat, Message, PreVote, RequestVote } from '../messages.ts'
-import type { Raft } from '../protocol/raft.ts'
+import { type Raft, stateOf } from '../protocol/raft.ts'
 import type { NodeId, Peer } from '../types.ts'
+import type { Relocated } from './relocation.ts'
 
 /**
  * Maximum number of peer addresses to cache from incoming messages. It is well above any realistic
@@ -52,8 +53,8 @@ export class Addresses {
 
   /** Addresses from the options that differ from the membership and may still be correct. */
   readonly #configured = new Map<NodeId, string>()
-  /** Addresses from the options that are used in place of the stored ones (see relocation.ts). */
-  readonly #relocated = new Map<NodeId, string>()
+  /** Replacements for the stored addresses (see relocation.ts). A member with null is not contacted. */
+  readonly #relocated = new Map<NodeId, string | null>()
 
   constructor(transport: Transport, contacts: readonly Peer[]) {
     this.#transport = transport
@@ -64,10 +65,10 @@ export class Addresses {
   start(
     peers: readonly Peer[],
     configured: readonly Peer[],
-    relocated: readonly Peer[] = [],
+    relocated: Relocated = new Map(),
   ): void {
     if (peers.length > 0) this.#known = peers
-    for (const { id, address } of relocated) this.#relocated.set(id, address)
+    for (const [id, address] of relocated) this.#relocated.set(id, address)
     this.#announce()
     for (const { id, address } of new Map(configured.map((peer) => [peer.id, peer])).values()) {
       if (address === '' || address === (this.#knownAddressOf(id) ?? address)) continue
@@ -108,12 +109,14 @@ export class Addresses {
    * Records the sender's advertised address. The address takes effect immediately if the sender is
    * the leader or has no known address. Otherwise, it is kept as a fallback.
    */
-  learn({ type, from, address }: AddressMessage, { leader, membership, foreignNodes }: Raft): void {
+  learn({ type, from, address }: AddressMessage, raft: Raft): void {
+    const { leader, membership, foreignNodes } = raft
     const isLeader = leader === from
     // Ignore addresses advertised by removed nodes.
     if (!isLeader && membership.removed.some(({ id }) => id === from)) return
     const known = this.#addressOf(from)
     if (address === '') return
+    if (this.#relocated.has(from) && !foreignNodes.has(from)) this.#locate(from, address, raft)
     if (type === 'pre-vote' || foreignNodes.has(from)) {
       if (known === undefined) this.#untrusted.add(from)
     } else if (this.#untrusted.delete(from)) return this.#use(from, address)
@@ -124,6 +127,17 @@ export class Addresses {
     const mayBeStale = this.#configured.has(from) && address === this.#knownAddressOf(from)
     if (known === undefined || (isLeader && !mayBeStale)) this.#use(from, address)
     else if (this.#alternatives.get(from)?.address !== address) this.#setAlternative(from, address)
+  }
+
+  /** Handles the advertised address of a member whose stored address is not tried. */
+  #locate(id: NodeId, address: string, raft: Raft): void {
+    const isStored = address === this.#knownAddressOf(id)
+    // A member that has stayed knows only the original of this node, so this node is not a copy.
+    // Without the `address` option, however, copies advertise the stored addresses too.
+    if (isStored && stateOf(raft).address) this.#relocated.delete(id)
+    else if (!isStored && this.#relocated.get(id) === null) this.#relocated.set(id, address)
+    else return
+    this.#announce()
   }
 
   #setAlternative(id: NodeId, address: string): void {
@@ -169,11 +183,10 @@ export class Addresses {
   #announce(): void {
     const known = this.#known.filter(({ id }) => !this.#learned.has(id))
     const learned = [...this.#learned].map(([id, address]) => ({ id, address }))
-    const peers = [...known, ...learned].map(({ id, address }) => ({
-      id,
-      address:
-        address === this.#knownAddressOf(id) ? (this.#relocated.get(id) ?? address) : address,
-    }))
+    const peers = [...known, ...learned].flatMap(({ id, address }) => {
+      const replacement = address === this.#knownAddressOf(id) ? this.#relocated.get(id) : undefined
+      return replacement === null ? [] : [{ id, address: replacement ?? address }]
+    })
     this.#transport.setPeers(peers, [...this.#untrusted])
   }
 }

@@ -2,7 +2,7 @@ import { ApplyMonitor } from '../contracts/state-machine-mistakes.ts'
 import type { Command, StateMachine } from '../contracts/state-machine.ts'
 import type { Storage } from '../contracts/storage.ts'
 import type { Environment } from '../environment.ts'
-import { assert, RaftError } from '../errors.ts'
+import { InvariantError, RaftError } from '../errors.ts'
 import type { NodeOptions } from '../options.ts'
 import type { Raft } from '../protocol/raft.ts'
 import type { Entry, LogIndex, Term } from '../types.ts'
@@ -271,11 +271,11 @@ export function checkResults<Result>(
   commands: readonly Command[],
   results: readonly Result[],
 ): readonly Result[] {
-  assert(
-    results?.length === commands.length,
-    'the state machine returns one result for every command',
+  if (results?.length === commands.length) return results
+  const returned = Array.isArray(results) ? `an array of length ${results.length}` : 'no array'
+  throw new InvariantError(
+    `the state machine's apply method returned ${returned} for a batch of ${commands.length}. It must return an array with one result for each command, even if the results are undefined`,
   )
-  return results
 }
 
 /** Returns the command entries. Avoids copying the array if every entry is a command. */

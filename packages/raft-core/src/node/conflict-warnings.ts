@@ -66,9 +66,10 @@ export class ConflictWarnings {
 function describeForeign(id: NodeId, other: string, isMember: boolean): string {
   return isMember
     ? `node ${id} rejects its member ${other}, which belongs to another cluster. Both keep their ` +
-        'own data. Check the addresses. If they are correct, decide which cluster has the data to ' +
-        'keep, and add the other nodes to it with addMember, with empty storage and new ids. ' +
-        'Restored members need the same backup, membership and restoredAt'
+        'own data. Check the addresses. After a restore, delete the storage of each member that ' +
+        'differs, and restore it with the same backup, membership and restoredAt as the others. ' +
+        'Otherwise, decide which cluster has the data to keep, and add the other nodes to it with ' +
+        'addMember, with empty storage and new ids'
     : `node ${id} rejects ${other}, which lists it as a member but belongs to another cluster or is ` +
         `bootstrapping one. If ${other} should join this cluster, call addMember on the leader; ` +
         'its storage must not have data from another cluster'

@@ -16,6 +16,10 @@ const STALLS = {
     message:
       'has applied no committed entry for a minute. Check what the apply method is waiting for',
   },
+  restore: {
+    limitMs: OUTAGE_MS,
+    message: `has been loading a snapshot for ${OUTAGE_MS / 60_000} minutes. Unless it is very large, check what the restore method is waiting for`,
+  },
   leader: {
     limitMs: OUTAGE_MS,
     message: `has had no leader for ${OUTAGE_MS / 60_000} minutes. Start a majority of the voters, and check the network. If this node is new, call addMember on the leader`,
@@ -60,16 +64,19 @@ export class ProgressWarnings {
     this.#cancelTimer?.()
     this.#cancelTimer = null
     this.advance(0)
-    if (isPaused && this.#stall !== null && this.#stalledMs < STALL_MS)
-      this.#cancelTimer = runAfter(this.#parts.environment, STALL_MS, () => this.advance(STALL_MS))
+    if (!isPaused || this.#stall === null) return
+    const { limitMs } = STALLS[this.#stall]
+    if (this.#stalledMs < limitMs)
+      this.#cancelTimer = runAfter(this.#parts.environment, limitMs, () => this.advance(limitMs))
   }
 
   #findStall(): Stall | null {
     const { raft, applier, snapshots, isGroup } = this.#parts
     const state = stateOf(raft)
     if (isDiskStalled(state)) return 'disk'
+    if (applier.isRestoring) return 'restore'
     // A large snapshot takes long, and a stalled one has its own warning.
-    const isCopying = applier.isRestoring || snapshots.isReadingState
+    const isCopying = snapshots.isReadingState
     if (state.unappliedTicks >= state.options.electionTicks && !isCopying) return 'apply'
     // For groups, the transport reports each lost process once. A blocked bootstrap has its own warning.
     return raft.leader === null && !isGroup && raft.bootstrapBlockers === null ? 'leader' : null

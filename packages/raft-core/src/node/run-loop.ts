@@ -47,6 +47,7 @@ import { Snapshots } from './snapshots/snapshots.ts'
 import type { SnapshotInterval, StateAdapter, StateSnapshots } from './snapshots/state-snapshots.ts'
 import { type NodeStatus, statusOf, stoppedStatus } from './status.ts'
 import { Ticker } from './ticker.ts'
+import type { Relocated } from './relocation.ts'
 import { Scheduler } from './scheduler.ts'
 import type { SharedBudgets } from './shared-budget.ts'
 import { Watchers } from './watchers.ts'
@@ -246,8 +247,11 @@ export class RunLoop<Result> {
     return false
   }
 
-  /** `configured` lists the addresses to try if the stored addresses do not work. `relocated` replaces them. */
-  async start(configured: readonly Peer[], relocated: readonly Peer[]): Promise<void> {
+  /**
+   * `configured` lists the addresses to try if the stored addresses do not work. `relocate` is called
+   * once the transport listens.
+   */
+  async start(configured: readonly Peer[], relocate: () => Relocated): Promise<void> {
     await this.#transport.start({
       acceptsReordering: true,
       onMessage: (message) => {
@@ -264,7 +268,7 @@ export class RunLoop<Result> {
       onDown: (peer) => this.#inbox.noteDown(peer),
       onUp: (peer) => this.#inbox.noteUp(peer),
     })
-    this.#addresses.start(this.#raft.membership.peers, configured, relocated)
+    this.#addresses.start(this.#raft.membership.peers, configured, relocate())
     if (this.#transport.reportsPeerStatus === true) this.#raft.awaitInitialMembers()
     this.#raft.probeInitialMembers()
     this.#ticker.start()

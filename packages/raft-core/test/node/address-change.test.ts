@@ -130,6 +130,58 @@ describe('several members that restart at other addresses', () => {
     expect(new Set(tried)).toEqual(new Set(['new-a', 'new-b', 'new-c']))
   })
 
+  test('a copy of two members warns, and contacts the third only at an advertised address', async () => {
+    await using world = await World.of(ids)
+    for (const id of ids) await world.at(id).node.close()
+    reachAt(world, { a: 'new-a', b: 'new-b', c: 'new-c' })
+    const contacts = peersOf(ids).slice(0, 2)
+    const setPeers = vi.spyOn(world.peers, 'set')
+    for (const id of 'ababc') {
+      await world.restart(id, { address: `new-${id}`, contacts })
+      await world.tick(50)
+    }
+    expect(setPeers.mock.calls.flatMap(([, peers]) => peers)).not.toContainEqual({
+      id: 'c',
+      address: 'at-c',
+    })
+    expect(addressIn(world, 'a', 'c')).toBe('new-c')
+    expect(world.at('a').warnings).toEqual([
+      expect.stringMatching(/stored addresses of "c".*contacts/),
+    ])
+  })
+
+  test('a moved member with wrong contacts replies to the members that have stayed', async () => {
+    await using world = await World.of(ids)
+    await restartAll(world, ['a'], (address) => ({ address }))
+    const { node } = await world.restart('a', { address: 'new-a', contacts: peersOf(ids) })
+    await world.tick(50)
+    const write = watchOutcome(node.propose(text('x')))
+    await world.tick(2)
+    expect(write.state()).toBe('done')
+  })
+
+  test.each([
+    { bound: 'at-a', isCompacted: false, address: 'at-b' },
+    { bound: 'a:7000', isCompacted: true, address: 'b:7000' },
+    { bound: '0.0.0.0:7000', isCompacted: true, address: 'b:7000' },
+    { bound: '0.0.0.0:8000', isCompacted: true, address: 'at-b' },
+  ])(
+    'a node with a changed list that listens on $bound uses $address',
+    async ({ bound, isCompacted, address }) => {
+      await using world = await World.of(ids, { keepEntries: 0 })
+      if (isCompacted) {
+        const { node } = world.at('a')
+        watchOutcome(
+          node.changeMembership([{ type: 'remove', id: 'c' }]).then(() => node.snapshot()),
+        )
+        await world.tick(30)
+      }
+      Object.assign(world.transportTraits, { address: () => bound })
+      await world.restart('a', { membership: ids.map((id) => ({ id, address: `${id}:7000` })) })
+      expect(world.peers.get('a')).toContainEqual({ id: 'b', address })
+    },
+  )
+
   test.each([{}, { address: 'newer-a' }])(
     'an outdated membership option does not replace the stored addresses (%o)',
     async (options) => {

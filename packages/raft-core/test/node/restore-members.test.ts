@@ -67,7 +67,8 @@ test.each<[string, Changes]>([
   await world.tick(30)
   expect(world.at('b').machine.state).toEqual(['kept', 'new'])
   expect(world.at('c').node.status().leader).toBeNull()
-  for (const id of 'ac') expect(world.at(id).warnings.join()).toContain('another cluster')
+  for (const id of 'ac')
+    expect(world.at(id).warnings.join()).toMatch(/another cluster.*delete the storage.*restoredAt/)
 })
 
 test('an old member is rejected with a warning', async () => {

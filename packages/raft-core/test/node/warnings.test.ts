@@ -1,7 +1,7 @@
 import { describe, expect, test } from 'vitest'
 import type { StateMachine } from '../../src/index.ts'
 import { text, voters } from '../support/messages.ts'
-import { ListMachine, watchOutcome, World } from '../support/world.ts'
+import { Gate, ListMachine, watchOutcome, World } from '../support/world.ts'
 
 /** A minute is 12 ticks. */
 const SLOW_TICKS = { tickMs: 5_000 }
@@ -147,4 +147,36 @@ describe('mistakes in a state machine', () => {
     const machine = machineWith({ async restore() {} })
     expect(await warningsAfterReuse(machine, takeSnapshot)).toEqual(once(/restore read nothing/))
   })
+})
+
+test('a restore that hangs is reported once', async () => {
+  await using world = await World.of(['a'], { ...SLOW_TICKS, keepEntries: 0 })
+  await takeSnapshot(world)
+  const load = Object.assign(new Gate(), { isShut: true })
+  const stateMachine = new ListMachine()
+  const restore = stateMachine.restore.bind(stateMachine)
+  stateMachine.restore = (chunks) => restore(chunks).then(() => load.pass())
+  const contacts = [{ id: 'a', address: 'at-a' }]
+  const { warnings } = await world.start('b', { ...SLOW_TICKS, stateMachine, contacts })
+  watchOutcome(world.at('a').node.addMember({ id: 'b', address: 'at-b' }))
+  await world.tick(130)
+  load.open()
+  expect(warnings).toEqual(once(/what the restore method is waiting for/))
+})
+
+test('unknown options that alternate are each reported once', async () => {
+  await using world = await World.of(['a'])
+  const { node, warnings } = world.at('a')
+  for (const name of 'xyxy') await Promise.all([node.snapshot({ [name]: 1 }), world.settle()])
+  expect(warnings).toHaveLength(2)
+})
+
+test.each([
+  [undefined, /apply method returned no array/],
+  [[], /apply method returned an array of length 0 for a batch of 1/],
+])('an async apply that returns %j is explained', async (results, pattern) => {
+  const stateMachine = machineWith({ apply: async () => results as never })
+  await using world = await World.of(['a'], { stateMachine })
+  await write(world)
+  expect(world.at('a').warnings).toEqual(once(pattern))
 })
