@@ -58,7 +58,7 @@ export function warningLimit(clock: { now(): number }): WarningLimit {
 let processLimit: WarningLimit | undefined
 
 function emitUnlessRepeated(message: string): void {
-  // These callers have no environment, and the time affects nothing but the process's own warnings.
+  // eslint-disable-next-line no-restricted-globals -- the time affects only process warnings
   processLimit ??= warningLimit(Date)
   processLimit(message, message, emitWarning)
 }

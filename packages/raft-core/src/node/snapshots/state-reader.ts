@@ -9,6 +9,8 @@ const CLOSE_GRACE_MS = 1_000
 
 /** Reads the chunks of one snapshot from a state machine whose stream may hang. */
 export class StateReader {
+  /** The size of the chunks so far. */
+  bytes = 0
   readonly #environment: Environment
   readonly #stopping: AbortSignal
   readonly #abandoned = new AbortController()
@@ -20,6 +22,10 @@ export class StateReader {
   constructor(environment: Environment, stopping: AbortSignal) {
     this.#environment = environment
     this.#stopping = stopping
+  }
+
+  get isDone(): boolean {
+    return this.#isDone
   }
 
   /** Returns for how many ticks the node has been waiting for the state machine. */
@@ -61,6 +67,7 @@ export class StateReader {
         this.#isDone = next.done === true
         if (next.done === true) return
         yield next.value
+        this.bytes += next.value.byteLength
       }
     } finally {
       ended[Symbol.dispose]()

@@ -1,0 +1,60 @@
+import type { Environment } from '../../environment.ts'
+import type { NodeOptions } from '../../options.ts'
+import { sleep } from '../../waiting.ts'
+import type { WriteQueue } from '../write-queue.ts'
+import type { StateReader } from './state-reader.ts'
+
+/** How far the log may get ahead of the snapshot that is being written. */
+const MAX_LEAD_BYTES = 64 << 20
+/** A leader whose write takes a whole election timeout gives up its leadership. */
+const MAX_DELAY_TIMEOUTS = 1 / 4
+const POLL_MS = 10
+
+type Progress = Pick<StateReader, 'bytes' | 'isDone'>
+
+interface Dependencies {
+  readonly writes: Pick<WriteQueue, 'add'>
+  readonly environment: Environment
+  readonly options: Pick<NodeOptions, 'snapshotBytes' | 'electionTicks' | 'tickMs'>
+  readonly lifetime: { readonly signal: AbortSignal }
+}
+
+/**
+ * Delays log writes that outpace a snapshot. A snapshot advances by one chunk per event-loop iteration, and
+ * the log by megabytes, so the log could fill the disk before the snapshot lets the node compact it.
+ */
+export class WriteThrottle {
+  readonly #parts: Dependencies
+  #isDelaying = false
+  /** The size of the snapshot when a delay last failed to help. */
+  #stalledAtBytes = -1
+
+  constructor(parts: Dependencies) {
+    this.#parts = parts
+  }
+
+  /** `growthBytes` were applied since the snapshot began. */
+  check(snapshot: Progress, growthBytes: number): void {
+    const { writes, options } = this.#parts
+    const targetBytes = growthBytes - Math.max(MAX_LEAD_BYTES, options.snapshotBytes)
+    if (this.#isDelaying || !this.#wouldGain(snapshot, targetBytes)) return
+    this.#isDelaying = true
+    writes.add(() => this.#delay(snapshot, targetBytes))
+  }
+
+  async #delay(snapshot: Progress, targetBytes: number): Promise<void> {
+    const { environment, options, lifetime } = this.#parts
+    const endMs = environment.now() + MAX_DELAY_TIMEOUTS * options.electionTicks * options.tickMs
+    const before = snapshot.bytes
+    while (this.#wouldGain(snapshot, targetBytes) && environment.now() < endMs)
+      await sleep(environment, POLL_MS, lifetime.signal)
+    // A state machine that hangs must not keep delaying the writes.
+    if (environment.now() >= endMs && snapshot.bytes === before) this.#stalledAtBytes = before
+    this.#isDelaying = false
+  }
+
+  #wouldGain({ bytes, isDone }: Progress, targetBytes: number): boolean {
+    const isOver = isDone || this.#parts.lifetime.signal.aborted
+    return bytes < targetBytes && bytes !== this.#stalledAtBytes && !isOver
+  }
+}

@@ -1,0 +1,59 @@
+import { expect, test } from 'vitest'
+import { voters } from '../support/messages.ts'
+import { ListMachine, watchOutcome, World } from '../support/world.ts'
+
+const LARGE = new Uint8Array(1 << 20)
+
+/** Starts a node whose log has grown by `mebibytes` during a snapshot that advances only on request. */
+async function startAhead(world: World, mebibytes: number) {
+  let provide: (result: IteratorResult<Uint8Array>) => void = () => {}
+  const next = () => new Promise<IteratorResult<Uint8Array>>((resolve) => (provide = resolve))
+  const stateMachine = Object.assign(new ListMachine(), {
+    apply: (commands: readonly unknown[]) => commands.map(() => ''),
+    snapshot: () => ({ [Symbol.asyncIterator]: () => ({ next }) }),
+  })
+  const options = { membership: voters('a'), stateMachine, copyCommands: false }
+  const { node } = await world.start('a', options)
+  await world.elect('a')
+  watchOutcome(node.snapshot())
+  await world.settle()
+  for (let count = 0; count < mebibytes; count++) watchOutcome(node.propose(LARGE))
+  await world.settle()
+  return {
+    async write() {
+      const outcome = watchOutcome(node.propose(Uint8Array.of(1)))
+      await world.settle()
+      return () => outcome.state() === 'waiting'
+    },
+    async advance() {
+      provide({ value: LARGE })
+      await world.settle()
+      await world.tick()
+    },
+  }
+}
+
+test('a write is not delayed while the log is slightly ahead of a snapshot', async () => {
+  await using world = new World()
+  const { write } = await startAhead(world, 20)
+  expect((await write())()).toBe(false)
+})
+
+test('a write waits for a snapshot that the log has outpaced', async () => {
+  await using world = new World()
+  const { write, advance } = await startAhead(world, 65)
+  const isWaiting = await write()
+  expect(isWaiting()).toBe(true)
+  await advance()
+  await advance()
+  expect(isWaiting()).toBe(false)
+})
+
+test('a snapshot that hangs delays only one write, for less than an election timeout', async () => {
+  await using world = new World()
+  const { write } = await startAhead(world, 65)
+  const isWaiting = await write()
+  world.tickMs = 100
+  await world.tick(4)
+  expect([isWaiting(), (await write())()]).toEqual([false, false])
+})
