@@ -36,12 +36,11 @@ export class CompactionSpace {
     checkSpaceForCompaction(this.#location, space, outputBytes)
   }
 
-  /** Like `check`, for a compaction that copies `copiedBytes` of the tables. Resolves with the free bytes. */
-  async checkStep(copiedBytes: number): Promise<number> {
+  /** Like `check`, for a compaction that copies `copiedBytes` of the tables. */
+  async checkStep(copiedBytes: number): Promise<void> {
     const space = await this.#fileSystem.space()
-    if (space === null || space.blocks === 0) return Infinity
+    if (space === null) return
     checkSpaceForCompaction(this.#location, space, copiedBytes + (await this.#sizeOf(LOG_FILE)))
-    return space.bavail * space.bsize
   }
 
   async #sizeOf(pattern: RegExp): Promise<number> {

@@ -78,9 +78,10 @@ export class Database {
         measure: (range) => this.tableBytes(range),
         checkSpace: (liveBytes) =>
           this.#attempt(async () => {
-            const copiedBytes = liveBytes + (engine.unmergedBytes?.() ?? 0)
-            return (await options.space?.checkStep(copiedBytes)) ?? Infinity
+            const copiedBytes = liveBytes + (engine.recentTables?.().bytes ?? 0)
+            await options.space?.checkStep(copiedBytes)
           }),
+        isBacklogged: () => this.#attempt(async () => engine.recentTables?.().isBacklog === true),
         compact: (range) => this.#compact(range),
         fail: (error) => this.fail(error),
       },

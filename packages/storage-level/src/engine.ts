@@ -24,8 +24,8 @@ export interface Engine {
   batch(): EngineBatch
   /** The bytes that a range occupies in tables. RocksDB's binding has no equivalent. */
   approximateSize?(start: Uint8Array, end: Uint8Array): Promise<number>
-  /** The recent tables that any manual compaction copies, unless the engine is about to do that anyway. */
-  unmergedBytes?(): number
+  /** The tables that any manual compaction copies. The engine reduces a backlog of them by itself. */
+  recentTables?(): { readonly bytes: number; readonly isBacklog: boolean }
   compactRange(start: Uint8Array, end: Uint8Array): Promise<void>
   close(): Promise<void>
 }

@@ -5,8 +5,10 @@ import { type KeyRange, MAX_KEY_BYTES } from './keys.ts'
 interface Tables {
   /** The bytes that a range occupies, including deleted values. */
   measure(range: KeyRange): Promise<number>
-  /** Resolves with the free bytes, or rejects with the cause `ENOSPC` if copying `liveBytes` might not fit. */
-  checkSpace(liveBytes: number): Promise<number>
+  /** Rejects with the cause `ENOSPC` if copying `liveBytes` might not fit. */
+  checkSpace(liveBytes: number): Promise<void>
+  /** Whether the engine is behind with its own compactions of recent tables. */
+  isBacklogged(): Promise<boolean>
   compact(range: KeyRange): Promise<void>
   fail(error: unknown): void
 }
@@ -20,16 +22,23 @@ const SIZES = {
   /** The newly deleted data that starts a pass. */
   pass: 2,
   /** The most that one compaction covers, because it cannot be interrupted. */
-  step: 8,
+  step: 16,
+  /** The most live data among that, which takes much longer than deleted data. */
+  copied: 2,
   /** The least deleted data that is worth a compaction. */
   minimum: 1 / 4,
-  /** The writes that a pass admits before it has freed anything. */
-  allowance: 4,
+  /** The writes that a step admits without a delay. */
+  allowance: 2,
+  /** The part of those during the compaction, which starts again whenever another memtable is flushed. */
+  concurrent: 1 / 2,
 }
 /** Tables are rewritten only if this share of them is deleted, which limits the write amplification. */
 const MIN_DELETED_SHARE = 1 / 4
-/** A leader whose write takes an election timeout gives up its leadership. */
-const MAX_DELAY_MS = 250
+/** The delay of a write that exceeds the allowance by one buffer. A full stop could cause an election. */
+const DELAY_MS = 50
+const POLL_MS = 10
+/** An engine that has failed never clears its backlog. */
+const MAX_POLLS = 1_000
 
 /**
  * LevelDB has one compaction thread per process, and each caller blocks a thread of the pool that writes
@@ -62,7 +71,7 @@ export class SpaceReclaimer {
   /** Returns a delay for the next write, which grows while the writes outpace the compactions. */
   backpressure(): Promise<unknown> | null {
     if (this.#allowance >= 0 || this.#step === null) return null
-    const delayMs = MAX_DELAY_MS * Math.min(1, -this.#allowance / this.#bufferBytes)
+    const delayMs = DELAY_MS * (this.#allowance / this.#bufferBytes) ** 2
     return Promise.race([this.#step, setTimeout(delayMs, null, { ref: false })])
   }
 
@@ -99,7 +108,6 @@ export class SpaceReclaimer {
     try {
       do {
         this.#addedBytes = 0
-        this.#allowance = SIZES.allowance * this.#bufferBytes
         await this.#reclaim([...this.#ranges.values()].sort((a, b) => Buffer.compare(a.gte, b.gte)))
       } while (this.#isDue)
       this.#lacksSpace = false
@@ -122,7 +130,9 @@ export class SpaceReclaimer {
     )
     const span = { gte: first.gte, lt }
     const bytes = await this.#tables.measure(span)
-    const isOneStep = bytes <= SIZES.step * this.#bufferBytes
+    const isOneStep =
+      bytes <= SIZES.step * this.#bufferBytes &&
+      bytes - deletedBytes <= SIZES.copied * this.#bufferBytes
     if (ranges.length === 1) await this.#compactInSteps(span)
     else if (isOneStep && deletedBytes >= MIN_DELETED_SHARE * bytes)
       await this.#compact(span, bytes, Math.min(bytes, deletedBytes))
@@ -144,17 +154,29 @@ export class SpaceReclaimer {
 
   async #compact(range: KeyRange, bytes: number, deletedBytes: number): Promise<void> {
     if (deletedBytes < SIZES.minimum * this.#bufferBytes) return
+    this.#allowance = SIZES.allowance * this.#bufferBytes
+    const step = this.#runStep(range, bytes - deletedBytes)
+    this.#step = step.catch(() => {})
+    await step.finally(() => (this.#step = null))
+  }
+
+  async #runStep(range: KeyRange, liveBytes: number): Promise<void> {
+    // A manual compaction would copy the entire backlog, and keep the engine from reducing it.
+    for (
+      let polls = 0;
+      polls < MAX_POLLS && !this.#isStopped && (await this.#tables.isBacklogged());
+      polls++
+    )
+      await setTimeout(POLL_MS)
     const run = async (): Promise<void> => {
       if (this.#isStopped) return
-      const freeBytes = await this.#tables.checkSpace(bytes - deletedBytes)
-      this.#allowance = Math.min(this.#allowance, freeBytes / 8)
+      await this.#tables.checkSpace(liveBytes)
+      this.#allowance = Math.min(this.#allowance, SIZES.concurrent * this.#bufferBytes)
       await this.#tables.compact(range)
     }
     const compaction = lastCompaction.then(run)
-    this.#step = lastCompaction = compaction.catch(() => {})
-    await compaction.finally(() => (this.#step = null))
-    // Each pass frees more than it admits, so the backlog shrinks.
-    this.#allowance += deletedBytes / 2
+    lastCompaction = compaction.catch(() => {})
+    await compaction
   }
 
   /** Retries after further writes, because the engine's own compactions reduce the space that is needed. */

@@ -10,7 +10,8 @@ function create() {
   const compacted: [from: number, to: number][] = []
   const tables = {
     measure: async ({ gte, lt }: KeyRange) => numberIn(lt) - numberIn(gte),
-    checkSpace: vi.fn(async () => Infinity),
+    checkSpace: vi.fn(async () => {}),
+    isBacklogged: vi.fn(async () => false),
     compact: vi.fn(
       async ({ gte, lt }: KeyRange): Promise<void> =>
         void compacted.push([numberIn(gte), numberIn(lt)]),
@@ -53,7 +54,7 @@ test('a stop ends the compaction of a large range after one step', async () => {
   resume()
   await adding
   expect(tables.compact).toHaveBeenCalledOnce()
-  expect(await tables.measure(tables.compact.mock.calls[0]![0])).toBeLessThan(10 * BUFFER)
+  expect(await tables.measure(tables.compact.mock.calls[0]![0])).toBeLessThan(20 * BUFFER)
 })
 
 test('writes are delayed only while they outpace a compaction', async () => {
@@ -65,7 +66,7 @@ test('writes are delayed only while they outpace a compaction', async () => {
     reclaimer.noteWrite(bytes),
     reclaimer.backpressure() !== null
   )
-  const during = [BUFFER, 10 * BUFFER].map(isDelayedAfter)
+  const during = [BUFFER / 4, 10 * BUFFER].map(isDelayedAfter)
   resume()
   await adding
   expect([...during, isDelayedAfter(10 * BUFFER)]).toEqual([false, true, false])
@@ -100,4 +101,15 @@ test('any other error fails the database', async () => {
   tables.compact.mockRejectedValue(new Error('input/output error'))
   await reclaimer.add(entryKeys(0, 500))
   expect(tables.fail).toHaveBeenCalledExactlyOnceWith(new Error('input/output error'))
+})
+
+test('a compaction waits until the engine has cleared its backlog', async () => {
+  const { reclaimer, tables, compacted } = create()
+  tables.isBacklogged.mockResolvedValue(true)
+  const adding = reclaimer.add(entryKeys(0, 500))
+  await idle()
+  const during = compacted.length
+  tables.isBacklogged.mockResolvedValue(false)
+  await adding
+  expect([during, compacted.length]).toEqual([0, 1])
 })

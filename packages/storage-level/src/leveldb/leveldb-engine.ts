@@ -5,8 +5,9 @@ import type { KeyRange } from '../keys.ts'
 import { type LevelDb, openSafely } from './open.ts'
 import { WriteGuard } from './write-guard.ts'
 
-/** LevelDB merges level 0 by itself when it has this many tables. */
-const LEVEL_0_TRIGGER = 4
+/** LevelDB compacts levels 0 and 1 by itself when they exceed these limits. */
+const LEVEL_0_TABLES = 3
+const LEVEL_1_MIB = 10
 
 /** classic-level, with the safeguards that it lacks. */
 export class LevelDbEngine implements Engine {
@@ -78,16 +79,16 @@ export class LevelDbEngine implements Engine {
     return this.#database.approximateSize(start, end)
   }
 
-  unmergedBytes(): number {
+  recentTables(): { bytes: number; isBacklog: boolean } {
     // Each row starts with a level, its number of tables, and its size in MiB.
     const rows = this.#database.getProperty('leveldb.stats').matchAll(/^ +([01]) +(\d+) +(\d+)/gm)
-    let mebibytes = 0
+    let bytes = 0
+    let isBacklog = false
     for (const [, level, tables, size] of rows) {
-      if (level === '0' && Number(tables) >= LEVEL_0_TRIGGER) return 0
-      // LevelDB also moves whatever exceeds 10 MiB out of level 1.
-      mebibytes += level === '0' ? Number(size) : Math.min(Number(size), 10)
+      bytes += Number(size) * 2 ** 20
+      isBacklog ||= level === '0' ? Number(tables) > LEVEL_0_TABLES : Number(size) > LEVEL_1_MIB
     }
-    return mebibytes * 2 ** 20
+    return { bytes, isBacklog }
   }
 
   async compactRange(start: Uint8Array, end: Uint8Array): Promise<void> {
