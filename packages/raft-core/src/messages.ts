@@ -103,7 +103,7 @@ interface WithPriority {
    * replace a stalled leader. Older releases omit this field.
    *
    * With any other priority, it marks a learner that is still loading its state, and must not be
-   * promoted yet. Older releases neither send nor interpret that combination.
+   * promoted yet. Older releases never send that combination, and take its sender for healthy.
    */
   readonly standby?: true
 }

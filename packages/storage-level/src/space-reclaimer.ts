@@ -31,11 +31,15 @@ const SIZES = {
   allowance: 2,
   /** The part of those during the compaction, which starts again whenever another memtable is flushed. */
   concurrent: 1 / 2,
+  /** The excess at which writes wait for the entire step, because the disk would otherwise fill. */
+  stop: 12,
 }
 /** Tables are rewritten only if this share of them is deleted, which limits the write amplification. */
 const MIN_DELETED_SHARE = 1 / 4
-/** The delay of a write that exceeds the allowance by one buffer. A full stop could cause an election. */
+/** The delay of a write that exceeds the allowance by one buffer. */
 const DELAY_MS = 50
+/** A leader whose write takes an election timeout gives up its leadership. */
+const MAX_DELAY_MS = 400
 const POLL_MS = 10
 /** An engine that has failed never clears its backlog. */
 const MAX_POLLS = 1_000
@@ -71,7 +75,9 @@ export class SpaceReclaimer {
   /** Returns a delay for the next write, which grows while the writes outpace the compactions. */
   backpressure(): Promise<unknown> | null {
     if (this.#allowance >= 0 || this.#step === null) return null
-    const delayMs = DELAY_MS * (this.#allowance / this.#bufferBytes) ** 2
+    const excess = -this.#allowance / this.#bufferBytes
+    if (excess >= SIZES.stop) return this.#step
+    const delayMs = Math.min(DELAY_MS * excess ** 2, MAX_DELAY_MS)
     return Promise.race([this.#step, setTimeout(delayMs, null, { ref: false })])
   }
 

@@ -8,7 +8,10 @@ import type { IoScheduler } from '../tasks/scheduler.ts'
 import { pause } from '../tasks/task.ts'
 import type { KvChange } from './contents.ts'
 
-const BATCH_BYTES = 128 * 1024
+/** Large enough that a snapshot keeps up with a stream of large values. */
+const BATCH_BYTES = 1 << 20
+/** Encoding a change takes about as long as copying this many bytes. */
+const CHANGE_COST_BYTES = 512
 
 /**
  * Streams all changes that have not been compacted, in order. Yields to the event loop between
@@ -29,7 +32,7 @@ export async function* streamChanges(
     for (const [at, record] of (await scheduler.run(fetchRecords(list))).entries()) {
       const kv = pairOfChange(record, list.main(at))
       changes.push({ kv, sub: readSub(record), isDeletion: !isLive(list.ref(at)) })
-      bytes += 32 + kv.key.length + kv.value.length
+      bytes += CHANGE_COST_BYTES + kv.key.length + kv.value.length
       if (bytes < BATCH_BYTES) continue
       yield changes
       await scheduler.run(pause())

@@ -44,8 +44,9 @@ export function describeRelocation(id: NodeId, relocated: Relocated): string | n
   if (others.length === 0) return null
   return (
     `node ${id} does not try the stored addresses of ${others.map((each) => quote(each)).join(', ')}, because ` +
-    'all of its configured addresses are new, so its data may be a copy. If it is not a copy, and those ' +
-    'members have not moved, list their current addresses in contacts, and restart the node'
+    'all of its configured addresses are new, so its data may be a copy. If it is, give it another cluster name before ' +
+    'its next restart. If it is not, and those members have not moved, list their stored addresses in ' +
+    'contacts, and restart the node'
   )
 }
 

@@ -6,6 +6,8 @@ import { crc32 } from '../codec/crc32.ts'
 
 const CHUNK_BYTES = 256 << 10
 const CHECKSUM_BYTES = 4
+/** Each write takes an event-loop iteration, in which a busy node can append megabytes to its log. */
+const CHUNKS_PER_WRITE = 4
 /** Sync incrementally, because one large fsync at the end would stall log writes. */
 const CHUNKS_PER_SYNC = 16
 
@@ -38,8 +40,11 @@ export function snapshotFileSize(bytes: number): number {
  */
 export class SnapshotFileWriter {
   readonly #output: Output
-  /** The current chunk, after the space for its checksum. */
-  readonly #buffer = new Uint8Array(CHECKSUM_BYTES + CHUNK_BYTES)
+  /** The complete chunks that are not written yet, followed by the current one. */
+  readonly #buffer = new Uint8Array(CHUNKS_PER_WRITE * (CHECKSUM_BYTES + CHUNK_BYTES))
+  /** The offset of the current chunk's checksum in the buffer. */
+  #start = 0
+  #position = 0
   #filled = 0
   #chunkCount = 0
   #checksum: number
@@ -59,16 +64,18 @@ export class SnapshotFileWriter {
   async add(data: Uint8Array): Promise<void> {
     for (let at = 0; at < data.byteLength;) {
       const part = data.subarray(at, at + CHUNK_BYTES - this.#filled)
-      this.#buffer.set(part, CHECKSUM_BYTES + this.#filled)
+      this.#buffer.set(part, this.#start + CHECKSUM_BYTES + this.#filled)
       at += part.byteLength
       this.#filled += part.byteLength
-      if (this.#filled === CHUNK_BYTES) await this.#writeChunk()
+      if (this.#filled === CHUNK_BYTES) this.#completeChunk()
+      if (this.#start === this.#buffer.byteLength) await this.#write()
     }
   }
 
   /** Writes the buffered data, and resolves when the file's content is durable. */
   async finish(): Promise<void> {
-    if (this.#filled > 0) await this.#writeChunk()
+    if (this.#filled > 0) this.#completeChunk()
+    if (this.#start > 0) await this.#write()
     await this.#syncing
     await this.#output.sync()
   }
@@ -78,13 +85,19 @@ export class SnapshotFileWriter {
     await Promise.allSettled([this.#syncing])
   }
 
-  async #writeChunk(): Promise<void> {
-    const chunk = this.#buffer.subarray(0, CHECKSUM_BYTES + this.#filled)
+  #completeChunk(): void {
+    const chunk = this.#buffer.subarray(this.#start, this.#start + CHECKSUM_BYTES + this.#filled)
     this.#checksum = crc32(chunk.subarray(CHECKSUM_BYTES), this.#checksum)
     viewOf(chunk).setUint32(0, this.#checksum, true)
-    await this.#output.write(chunk, this.#chunkCount * this.#buffer.byteLength)
+    this.#start += chunk.byteLength
     this.#filled = 0
     this.#chunkCount += 1
+  }
+
+  async #write(): Promise<void> {
+    await this.#output.write(this.#buffer.subarray(0, this.#start), this.#position)
+    this.#position += this.#start
+    this.#start = 0
     if (this.#chunkCount % CHUNKS_PER_SYNC !== 0) return
     await this.#syncing
     this.#syncing = this.#output.sync()

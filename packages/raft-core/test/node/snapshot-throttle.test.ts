@@ -20,8 +20,8 @@ async function startAhead(world: World, mebibytes: number) {
   for (let count = 0; count < mebibytes; count++) watchOutcome(node.propose(LARGE))
   await world.settle()
   return {
-    async write() {
-      const outcome = watchOutcome(node.propose(Uint8Array.of(1)))
+    async write(command = Uint8Array.of(1)) {
+      const outcome = watchOutcome(node.propose(command))
       await world.settle()
       return () => outcome.state() === 'waiting'
     },
@@ -55,5 +55,15 @@ test('a snapshot that hangs delays only one write, for less than an election tim
   const isWaiting = await write()
   world.tickMs = 100
   await world.tick(4)
+  await write(LARGE)
   expect([isWaiting(), (await write())()]).toEqual([false, false])
+})
+
+test('small writes after a burst are not delayed, although the snapshot is still behind', async () => {
+  await using world = new World()
+  const { write, advance } = await startAhead(world, 70)
+  world.tickMs = 300
+  for (let delays = 0; delays < 3; delays++) await advance()
+  await write()
+  expect((await write())()).toBe(false)
 })

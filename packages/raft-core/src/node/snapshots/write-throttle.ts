@@ -8,6 +8,8 @@ import type { StateReader } from './state-reader.ts'
 const MAX_LEAD_BYTES = 64 << 20
 /** A leader whose write takes a whole election timeout gives up its leadership. */
 const MAX_DELAY_TIMEOUTS = 1 / 4
+/** Delaying less growth than this would save no space. */
+const MIN_GROWTH_BYTES = 1 << 20
 const POLL_MS = 10
 
 type Progress = Pick<StateReader, 'bytes' | 'isDone'>
@@ -20,12 +22,13 @@ interface Dependencies {
 }
 
 /**
- * Delays log writes that outpace a snapshot. A snapshot advances by one chunk per event-loop iteration, and
- * the log by megabytes, so the log could fill the disk before the snapshot lets the node compact it.
+ * Delays log writes that outpace a snapshot. A snapshot advances by a fixed amount per event-loop iteration, and
+ * the log by a batch of any size, so the log could fill the disk before the snapshot lets the node compact it.
  */
 export class WriteThrottle {
   readonly #parts: Dependencies
   #isDelaying = false
+  #growthAtLastDelay = 0
   /** The size of the snapshot when a delay last failed to help. */
   #stalledAtBytes = -1
 
@@ -38,6 +41,9 @@ export class WriteThrottle {
     const { writes, options } = this.#parts
     const targetBytes = growthBytes - Math.max(MAX_LEAD_BYTES, options.snapshotBytes)
     if (this.#isDelaying || !this.#wouldGain(snapshot, targetBytes)) return
+    // The growth is lower than before if another snapshot has begun.
+    if (Math.abs(growthBytes - this.#growthAtLastDelay) < MIN_GROWTH_BYTES) return
+    this.#growthAtLastDelay = growthBytes
     this.#isDelaying = true
     writes.add(() => this.#delay(snapshot, targetBytes))
   }
