@@ -143,6 +143,17 @@ test('garbage collection does not delete new entries after a reset to an earlier
   expect(await again.entries(11, 21, { maxBytes: 1_000 })).toHaveLength(10)
 })
 
+test('interrupted garbage collection resumes after a restart', async () => {
+  await using storage = open()
+  await storage.load()
+  await appendByTen(storage, 1, 3_001)
+  await storage.compact({ index: 2_990, term: 1 })
+  await storage[Symbol.asyncDispose]()
+  await using again = open()
+  await again.load()
+  await eventually(async () => expect((await lastIndexes())[0]).toBe(3_000))
+})
+
 test('an old snapshot is deleted after its last reader finishes', async () => {
   await using storage = open()
   await storage.load()
