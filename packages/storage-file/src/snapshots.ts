@@ -30,6 +30,8 @@ import { syncDirectory } from './sync-directory.ts'
 
 /** A snapshot that compaction needs leaves little space, because the log's next segment is preallocated. */
 const REQUIRED_SHARE = 1 / 16
+/** A small snapshot may use the last free space, because it lets the node compact its log. */
+const UNCHECKED_BYTES = snapshotFileSize(256 << 10)
 
 interface SnapshotParts {
   readonly location: string
@@ -98,9 +100,16 @@ class SnapshotFiles implements SnapshotMedium<SnapshotInfo> {
     const writer = new SnapshotFileWriter({
       // This does not wait for space, because a partial snapshot would keep the log from getting any.
       async write(bytes, position) {
-        const fileSystem = position > 0 && (await statfs(location).catch(() => null))
+        const fileSystem =
+          position + bytes.length > UNCHECKED_BYTES && (await statfs(location).catch(() => null))
         if (fileSystem)
-          checkSpaceForSnapshot(location, fileSystem, position, isDisposable ? 2 : REQUIRED_SHARE)
+          checkSpaceForSnapshot(
+            location,
+            fileSystem,
+            position,
+            isDisposable ? 2 : REQUIRED_SHARE,
+            bytes.length,
+          )
         await writeFully(handle, bytes, position)
       },
       sync: async () => (fsync ? await syncFile(handle) : undefined),

@@ -56,6 +56,7 @@ export class Database {
   readonly #space: CompactionSpace | undefined
   /** Shared by all values, because large allocations trigger major garbage collections. */
   readonly #writer = new Writer()
+  readonly #bufferBytes: number
   readonly #reclaimer: SpaceReclaimer
   #failure: StorageError | null = null
   /** The operations that are using the engine. */
@@ -64,6 +65,8 @@ export class Database {
   #onIdle: (() => void) | null = null
   /** Never rejects. */
   #reopening: Promise<void> | null = null
+  /** The bytes written since the engine was last asked whether it needs reopening. */
+  #uncheckedBytes = 0
   #isClosed = false
 
   constructor(location: string, engine: Engine, options: DatabaseOptions) {
@@ -73,6 +76,7 @@ export class Database {
     this.#sync = options.sync
     this.#lock = options.lock
     this.#space = options.space
+    this.#bufferBytes = options.writeBufferBytes ?? WRITE_BUFFER_BYTES
     this.#reclaimer = new SpaceReclaimer(
       {
         measure: (range) => this.tableBytes(range),
@@ -85,7 +89,7 @@ export class Database {
         compact: (range) => this.#compact(range),
         fail: (error) => this.fail(error),
       },
-      options.writeBufferBytes ?? WRITE_BUFFER_BYTES,
+      this.#bufferBytes,
     )
     this.files =
       options.files ??
@@ -146,8 +150,8 @@ export class Database {
   async write(fill: (batch: Batch) => void): Promise<void> {
     const delay = this.#reclaimer.backpressure()
     if (delay !== null) await delay
-    if (this.#engine.needsReopening && this.#compactions === 0 && !this.#failure && !this.#isClosed)
-      this.#reopening ??= this.#reopen()
+    if (this.#uncheckedBytes > this.#bufferBytes && this.#engine.needsReopening)
+      await this.#reopenIfNeeded()
     if (this.#reopening !== null) await this.#reopening
     if (this.#failure !== null) throw this.#failure
     const batch = this.#engine.batch()
@@ -157,6 +161,7 @@ export class Database {
     })
     try {
       await this.#attempt(() => batch.write({ sync: this.#sync }))
+      this.#engine.checkOwnership?.()
     } catch (error) {
       this.fail(error)
       throw error
@@ -225,6 +230,12 @@ export class Database {
     await this.#attempt(() => this.#engine.compactRange(gte, lt)).finally(() => this.#compactions--)
   }
 
+  async #reopenIfNeeded(): Promise<void> {
+    this.#uncheckedBytes = 0
+    if (!(await this.#engine.needsReopening?.()) || this.#failure || this.#isClosed) return
+    if (this.#compactions === 0) this.#reopening ??= this.#reopen()
+  }
+
   /** New operations wait for this, so it must not start during a compaction, which can take long. */
   async #reopen(): Promise<void> {
     if (this.#running > 0) await new Promise<void>((resolve) => (this.#onIdle = resolve))
@@ -248,6 +259,7 @@ export class Database {
     fill(writer)
     writer.patchU32(0, crc32(writer.since(4), crc32(key)))
     this.#reclaimer.noteWrite(writer.length)
+    this.#uncheckedBytes += writer.length
     return writer.since(0)
   }
 

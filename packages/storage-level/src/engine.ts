@@ -16,7 +16,9 @@ export type KeyQuery = KeyRange & { readonly limit?: number; readonly reverse?: 
  */
 export interface Engine {
   /** Whether closing and opening the engine would free a significant amount of space. */
-  readonly needsReopening?: boolean
+  needsReopening?(): Promise<boolean>
+  /** Throws if another process has opened the database, and may have missed the latest write. */
+  checkOwnership?(): void
   open(): Promise<void>
   get(key: Uint8Array): Promise<Uint8Array | undefined>
   iterator(range: KeyRange & { readonly highWaterMarkBytes: number }): EngineIterator

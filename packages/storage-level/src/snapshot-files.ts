@@ -135,7 +135,7 @@ export class SnapshotFiles {
     addTo(this.#index, this.#group, generation)
     const file = await this.#attempt(() => fileSystem.create(temporary))
     const write = async (bytes: Uint8Array, position: number): Promise<void> => {
-      await this.checkSpace(position + bytes.byteLength, isDisposable)
+      await this.checkSpace(position + bytes.byteLength, isDisposable, bytes.byteLength)
       await file.append(bytes)
     }
     const sync = async (): Promise<void> => (fsync ? await file.sync() : undefined)
@@ -166,10 +166,11 @@ export class SnapshotFiles {
    * Rejects if a snapshot must not grow to `bytes`. It cannot simply be written until the disk is full,
    * because the database accepts no write after a failed one.
    */
-  async checkSpace(bytes: number, isDisposable: boolean): Promise<void> {
+  async checkSpace(bytes: number, isDisposable: boolean, unwrittenBytes = 0): Promise<void> {
     const { location, fileSystem } = this.#options
     const space = await fileSystem.space()
-    if (space !== null) checkSpaceForSnapshot(location, space, bytes, isDisposable ? 2 : 1 / 4)
+    if (space !== null)
+      checkSpaceForSnapshot(location, space, bytes, isDisposable ? 2 : 1 / 4, unwrittenBytes)
   }
 
   /** Rejects unless a snapshot of `bytes` can be moved into the database, whose compactions copy it. */

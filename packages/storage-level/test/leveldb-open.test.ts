@@ -8,13 +8,11 @@ import { logName, logNumbers } from '../src/journal.ts'
 import { LevelStorage } from '../src/level-storage.ts'
 import { type LevelDb, openSafely } from '../src/leveldb/open.ts'
 import { readCurrentManifest } from '../src/manifest.ts'
-import { syncDirectory } from '../src/sync-directory.ts'
 import { entries } from './memory-disk.ts'
-import { opener, type Setup } from './small-buffer.ts'
+import { opener } from './small-buffer.ts'
 
 vi.mock('node:fs/promises', { spy: true })
 vi.mock('../src/manifest.ts', { spy: true })
-vi.mock('../src/sync-directory.ts', { spy: true })
 
 let location = ''
 beforeEach(async () => {
@@ -23,7 +21,7 @@ beforeEach(async () => {
   return () => rm(location, { recursive: true })
 })
 
-const open = (setup?: Setup) => new LevelStorage(opener(location, setup))
+const open = () => new LevelStorage(opener(location))
 const newestLog = async () => join(location, logName(logNumbers(await readdir(location)).at(-1)!))
 
 /** Returns the index of the new entry. */
@@ -37,7 +35,7 @@ async function startAndAppend(): Promise<number> {
 /** A log that LevelDB cannot read has the same effect as a deleted one. */
 function openWithoutLog(): Promise<LevelDb> {
   return openSafely(location, false, async (options) => {
-    await rm(await newestLog())
+    if (!options.errorIfExists) await rm(await newestLog())
     const database: LevelDb = new ClassicLevel(location, {
       ...options,
       keyEncoding: 'view',
@@ -103,20 +101,30 @@ test('a start after a crash keeps the messages of the previous run', async () =>
   expect(await readFile(join(location, 'LOG.old'), 'utf8')).toBe('the cause')
 })
 
-test('only the first write to a new log waits for a sync of the directory', async () => {
-  await using storage = open({ fsync: true })
+test('a write fails once another process has deleted the owner file', async () => {
+  await using storage = open()
   await storage.load()
-  vi.mocked(syncDirectory).mockRejectedValue(new Error('cannot sync'))
-  await storage.append(entries(1, 2, { bytes: 70_000 }))
-  await expect(storage.append(entries(2, 3))).rejects.toThrow('cannot sync')
+  await rm(
+    join(
+      location,
+      (await readdir(location)).find((name) => name.startsWith('.owner-'))!,
+    ),
+  )
+  await expect(storage.append(entries(1, 2))).rejects.toThrow('opened by another process')
+})
+
+test("a start deletes the previous owner's file before LevelDB reads the log", async () => {
+  await startAndAppend()
+  await writeFile(join(location, '.owner-other'), '')
+  await expect(openWithoutLog()).rejects.toThrow('No data was lost')
+  expect(await readdir(location)).not.toContain('.owner-other')
 })
 
 test('a large LOG is replaced, while reads and writes continue', async () => {
   await using storage = open()
   await storage.load()
   await truncate(join(location, 'LOG'), 1 << 20)
-  await storage.append(entries(1, 2, { bytes: 70_000 }))
-  await storage.append(entries(2, 3))
+  await storage.append(entries(1, 3, { bytes: 70_000 }))
   const read = () => storage.entries(1, 3, { maxBytes: Infinity })
   const results = await Promise.all([read(), storage.append(entries(3, 4)), read().then(read)])
   expect(results.map((result) => result?.length)).toEqual([2, undefined, 2])

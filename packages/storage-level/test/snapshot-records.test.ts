@@ -146,8 +146,8 @@ describe('a snapshot file', () => {
   })
 
   test.each([
-    [true, 2 * (CHUNK + 100)],
-    [false, (CHUNK + 100) / 4 + 1],
+    [true, 3 * (CHUNK + 100)],
+    [false, 1.25 * (CHUNK + 100) + 1],
   ])('(disposable: %s) needs %i free bytes', async (isDisposable, reserve) => {
     // Each of the two chunks has a checksum of four bytes.
     const bytes = CHUNK + 92

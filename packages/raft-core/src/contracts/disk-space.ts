@@ -16,7 +16,7 @@ interface FileSystem {
 
 /**
  * Throws an error with the cause `ENOSPC` if a snapshot, of which `writtenBytes` are written, must not
- * grow any further. The reserve is `share` times that size, up to 64 MiB, so that a small snapshot still
+ * grow by `nextBytes`. The reserve is `share` times that size, up to 64 MiB, so that a small snapshot still
  * fits on a small disk. Lower `share` if the log cannot be compacted without the snapshot.
  *
  * @internal
@@ -26,9 +26,10 @@ export function checkSpaceForSnapshot(
   fileSystem: FileSystem,
   writtenBytes: number,
   share: number = 2,
+  nextBytes: number = 0,
 ): void {
   const reserve = Math.min(RESERVE_BYTES, Math.ceil(share * writtenBytes))
-  if (freeBytes(fileSystem) >= reserve) return
+  if (freeBytes(fileSystem) >= reserve + nextBytes) return
   const message = `has no space for the snapshot after ${writtenBytes} bytes, because ${reserve} bytes must stay free for the log`
   throw noSpaceError(location, message)
 }

@@ -1,9 +1,11 @@
+import { stat } from 'node:fs/promises'
+import { join } from 'node:path'
 import { ClassicLevel } from 'classic-level'
 import type { Engine, EngineBatch, EngineIterator, KeyQuery } from '../engine.ts'
 import { closeAfterError } from '../errors.ts'
 import type { KeyRange } from '../keys.ts'
 import { type LevelDb, openSafely } from './open.ts'
-import { WriteGuard } from './write-guard.ts'
+import { Ownership } from './ownership.ts'
 
 /** LevelDB compacts levels 0 and 1 by itself when they exceed these limits. */
 const LEVEL_0_TABLES = 3
@@ -15,13 +17,13 @@ export class LevelDbEngine implements Engine {
   readonly #writeBufferSize: number
   readonly #fsync: boolean
   #opened: LevelDb | null = null
-  #guard: WriteGuard
+  #ownership: Ownership | null = null
+  #initialHistoryBytes = 0
 
   constructor(location: string, writeBufferBytes: number, fsync: boolean) {
     this.#location = location
     this.#writeBufferSize = writeBufferBytes
     this.#fsync = fsync
-    this.#guard = new WriteGuard(location)
   }
 
   get #database(): LevelDb {
@@ -30,8 +32,8 @@ export class LevelDbEngine implements Engine {
   }
 
   /** Each compaction extends the manifest and `LOG`, which LevelDB replaces only when it opens. */
-  get needsReopening(): boolean {
-    return this.#guard.historyBytes > this.#writeBufferSize / 2
+  async needsReopening(): Promise<boolean> {
+    return (await this.#measureHistory()) - this.#initialHistoryBytes > this.#writeBufferSize / 2
   }
 
   async open(): Promise<void> {
@@ -45,9 +47,9 @@ export class LevelDbEngine implements Engine {
       await database.open()
       return database
     })
-    this.#guard = new WriteGuard(this.#location)
     try {
-      await this.#guard.acquire()
+      this.#ownership = await Ownership.acquire(this.#location)
+      this.#initialHistoryBytes = await this.#measureHistory()
     } catch (error) {
       await closeAfterError(this)
       throw error
@@ -67,12 +69,11 @@ export class LevelDbEngine implements Engine {
   }
 
   batch(): EngineBatch {
-    const batch = this.#database.batch()
-    return {
-      put: (key, value) => batch.put(key, value),
-      del: (key) => batch.del(key),
-      write: ({ sync }) => this.#guard.write(batch, sync),
-    }
+    return this.#database.batch()
+  }
+
+  checkOwnership(): void {
+    this.#ownership?.check()
   }
 
   approximateSize(start: Uint8Array, end: Uint8Array): Promise<number> {
@@ -93,14 +94,21 @@ export class LevelDbEngine implements Engine {
 
   async compactRange(start: Uint8Array, end: Uint8Array): Promise<void> {
     // A compaction would delete the files of the directory's new owner.
-    this.#guard.checkOwner()
+    this.checkOwnership()
     await this.#database.compactRange(start, end)
   }
 
   async close(): Promise<void> {
-    await this.#guard.settled()
     await this.#opened?.close()
     // The next start deletes the file if this fails.
-    await Promise.allSettled([this.#guard.release()])
+    await Promise.allSettled([this.#ownership?.release()])
+  }
+
+  /** A file that cannot be measured counts as empty, because LevelDB also runs without its `LOG`. */
+  async #measureHistory(): Promise<number> {
+    let bytes = 0
+    for (const path of [this.#ownership?.manifestPath ?? '', join(this.#location, 'LOG')])
+      bytes += (await stat(path).catch(() => null))?.size ?? 0
+    return bytes
   }
 }

@@ -6,7 +6,7 @@ import { type FileSystem, fileSystemAt } from '../file-system.ts'
 import { logName, logNumbers } from '../journal.ts'
 import { readCurrentManifest } from '../manifest.ts'
 import { KEPT_PREFIX, KeptLogs } from './kept-logs.ts'
-import { OWNER_PREFIX } from './write-guard.ts'
+import { OWNER_PREFIX } from './ownership.ts'
 
 export type LevelDb = ClassicLevel<Uint8Array, Uint8Array>
 

@@ -52,8 +52,9 @@ async function write(first: number, count: number): Promise<void> {
   for (let cycle = first; cycle < first + count; cycle++) {
     await overwrite(kv, cycle)
     await retry('use temporary keys', () => useTemporaryKeys(cycle))
+    // The name is reused, because a host keeps a record of each deleted name by design.
     if (withGroup && cycle % CYCLES_PER_GROUP === 0)
-      await retry('use a group', () => withGroup(`group-${cycle}`, (store) => overwrite(store, 0)))
+      await retry('use a group', () => withGroup('temporary', (store) => overwrite(store, 0)))
   }
 }
 
