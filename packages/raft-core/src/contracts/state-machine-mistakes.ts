@@ -59,8 +59,7 @@ export class ApplyMonitor {
     if (this.#mustBeUnused && used.has(this.#machine)) this.#reportReuse()
     this.#mustBeUnused = false
     used.add(this.#machine)
-    // The results need only be array-like.
-    if (this.#hasSeenPromise || !Array.prototype.some.call(results, isThenable)) return
+    if (this.#hasSeenPromise || !hasThenable(results)) return
     this.#hasSeenPromise = true
     this.#warn(RETURNS_PROMISES)
   }
@@ -69,6 +68,12 @@ export class ApplyMonitor {
     const report = (): void => this.#warn(REUSED)
     hasState(this.#machine as StateMachine).then((isStateful) => isStateful && report(), report)
   }
+}
+
+/** An indexed loop is faster than `some`, and the results need only be array-like. */
+function hasThenable(results: readonly unknown[]): boolean {
+  for (let at = 0; at < results.length; at++) if (isThenable(results[at])) return true
+  return false
 }
 
 /** A state machine is stateless if its snapshot is empty. */
