@@ -106,7 +106,7 @@ class SnapshotFiles implements SnapshotMedium<SnapshotInfo> {
           checkSpaceForSnapshot(
             location,
             fileSystem,
-            position,
+            position + bytes.length,
             isDisposable ? 2 : REQUIRED_SHARE,
             bytes.length,
           )

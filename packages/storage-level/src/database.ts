@@ -150,7 +150,11 @@ export class Database {
   async write(fill: (batch: Batch) => void): Promise<void> {
     const delay = this.#reclaimer.backpressure()
     if (delay !== null) await delay
-    if (this.#uncheckedBytes > this.#bufferBytes && this.#engine.needsReopening)
+    if (
+      this.#uncheckedBytes > this.#bufferBytes &&
+      this.#compactions === 0 &&
+      this.#engine.needsReopening
+    )
       await this.#reopenIfNeeded()
     if (this.#reopening !== null) await this.#reopening
     if (this.#failure !== null) throw this.#failure

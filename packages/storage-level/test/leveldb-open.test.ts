@@ -8,7 +8,7 @@ import { logName, logNumbers } from '../src/journal.ts'
 import { LevelStorage } from '../src/level-storage.ts'
 import { type LevelDb, openSafely } from '../src/leveldb/open.ts'
 import { readCurrentManifest } from '../src/manifest.ts'
-import { entries } from './memory-disk.ts'
+import { entries, isPending } from './memory-disk.ts'
 import { opener } from './small-buffer.ts'
 
 vi.mock('node:fs/promises', { spy: true })
@@ -125,8 +125,18 @@ test('a large LOG is replaced, while reads and writes continue', async () => {
   await storage.load()
   await truncate(join(location, 'LOG'), 1 << 20)
   await storage.append(entries(1, 3, { bytes: 70_000 }))
-  const read = () => storage.entries(1, 3, { maxBytes: Infinity })
-  const results = await Promise.all([read(), storage.append(entries(3, 4)), read().then(read)])
-  expect(results.map((result) => result?.length)).toEqual([2, undefined, 2])
+  const appending = storage.append(entries(3, 4))
+  do expect(await storage.entries(1, 3, { maxBytes: Infinity })).toHaveLength(2)
+  while (await isPending(appending))
+  await appending
   expect((await readFile(join(location, 'LOG'))).length).toBeLessThan(1 << 20)
+})
+
+test('a write that is queued behind a failed one fails too', async () => {
+  const database = await opener(location)()
+  const failing = { write: () => Promise.reject(new Error('no space')) }
+  vi.spyOn(ClassicLevel.prototype, 'batch').mockReturnValueOnce(failing as never)
+  const outcomes = await Promise.allSettled([database.write(() => {}), database.write(() => {})])
+  await database.close()
+  expect(outcomes.map(({ status }) => status)).toEqual(['rejected', 'rejected'])
 })

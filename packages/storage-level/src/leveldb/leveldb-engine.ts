@@ -19,6 +19,7 @@ export class LevelDbEngine implements Engine {
   #opened: LevelDb | null = null
   #ownership: Ownership | null = null
   #initialHistoryBytes = 0
+  #lastWrite: Promise<void> = Promise.resolve()
 
   constructor(location: string, writeBufferBytes: number, fsync: boolean) {
     this.#location = location
@@ -69,7 +70,13 @@ export class LevelDbEngine implements Engine {
   }
 
   batch(): EngineBatch {
-    return this.#database.batch()
+    const batch = this.#database.batch()
+    return {
+      put: (key, value) => batch.put(key, value),
+      del: (key) => batch.del(key),
+      // Serialize writes and stop after a failure. LevelDB would append the next one to a torn record.
+      write: (options) => (this.#lastWrite = this.#lastWrite.then(() => batch.write(options))),
+    }
   }
 
   checkOwnership(): void {
@@ -99,6 +106,7 @@ export class LevelDbEngine implements Engine {
   }
 
   async close(): Promise<void> {
+    await Promise.allSettled([this.#lastWrite])
     await this.#opened?.close()
     // The next start deletes the file if this fails.
     await Promise.allSettled([this.#ownership?.release()])
