@@ -1,4 +1,4 @@
-/** Writes many times the retained data to LevelDB, with a sixteenth of the usual memtable. */
+/** Writes several times the retained data to LevelDB, with a quarter of the usual memtable. */
 import { createCipheriv } from 'node:crypto'
 import { mkdtemp, rm } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
@@ -12,8 +12,9 @@ import { olderRelease, opener, type Setup } from './small-buffer.ts'
 
 const MIB = 1 << 20
 const ENTRIES_PER_MIB = 16
-const RETAINED_MIB = 16
-const SCALED: Setup = { writeBufferBytes: MIB }
+/** More than LevelDB's levels 1 and 2 hold, so that tables reach a level which the tombstones do not. */
+const RETAINED_MIB = 128
+const SCALED: Setup = { writeBufferBytes: 4 * MIB }
 const INCOMPRESSIBLE = createCipheriv('aes-128-ctr', Buffer.alloc(16), Buffer.alloc(16)).update(
   Buffer.alloc(MIB / ENTRIES_PER_MIB),
 )
@@ -28,11 +29,7 @@ const usedMib = (): number => (2 ** 40 - smallVolume(location, 2 ** 40).space().
 const openShared = (setup: Setup) => sharedStorage(opener(location, { ...setup, isShared: true }))
 
 /** Appends and compacts without a pause. Returns the largest size of the directory. */
-async function write(
-  storage: Storage,
-  totalMib: number,
-  retainedMib = RETAINED_MIB,
-): Promise<number> {
+async function write(storage: Storage, totalMib: number): Promise<number> {
   const { lastIndex } = await storage.load()
   let peak = 0
   for (let index = lastIndex + 1; index <= lastIndex + totalMib * ENTRIES_PER_MIB; index++) {
@@ -40,48 +37,64 @@ async function write(
     await storage.append({ reset: null, entries: [entry], hardState: null })
     if (index % ENTRIES_PER_MIB !== 0) continue
     peak = Math.max(peak, usedMib())
-    const compacted = index - retainedMib * ENTRIES_PER_MIB
+    const compacted = index - RETAINED_MIB * ENTRIES_PER_MIB
     if (compacted > 0) await storage.compact({ index: compacted, term: 1 })
   }
   return peak
 }
 
-test('the size of a directory is bounded by its live data', async () => {
+/** Leaves 32 MiB of tables whose entries are all compacted. */
+async function bloat(storage: Storage, directory: { defragment(): Promise<void> }): Promise<void> {
+  await write(storage, 32)
+  // Move the tables out of level 0, which a restart would merge with the tombstones.
+  await directory.defragment()
+  await storage.compact({ index: 32 * ENTRIES_PER_MIB, term: 1 })
+  // A reset to an earlier index waits until the entries are deleted.
+  await storage.append({
+    reset: { index: 32 * ENTRIES_PER_MIB - 1, term: 1 },
+    entries: [],
+    hardState: null,
+  })
+}
+
+test('the size of a directory is bounded by its live data', { timeout: 300_000 }, async () => {
   await using storage = new LevelStorage(opener(location, SCALED))
-  expect(await write(storage, 20 * RETAINED_MIB)).toBeLessThan(RETAINED_MIB + 64)
+  expect(await write(storage, 4 * RETAINED_MIB)).toBeLessThan(RETAINED_MIB + 192)
 })
 
-test('the size of a shared directory is bounded if one group is busy', async () => {
+test("a group's compacted entries are freed", async () => {
   await using disk = openShared(SCALED)
-  await using busy = disk.group('busy')
-  expect(await write(busy, 10 * RETAINED_MIB)).toBeLessThan(RETAINED_MIB + 64)
+  await using storage = disk.group('busy')
+  await bloat(storage, disk)
+  await eventually(() => expect(usedMib()).toBeLessThan(16))
 })
 
 test('the space of small deleted groups is freed', async () => {
   await using disk = openShared(SCALED)
-  for (let group = 0; group < 80; group++) {
-    await using storage = disk.group(String(group))
+  const names = Array.from({ length: 48 }, (_, number) => String(number))
+  for (const name of names) {
+    await using storage = disk.group(name)
     await write(storage, 1)
-    if (group >= RETAINED_MIB) await disk.delete(String(group - RETAINED_MIB))
   }
-  await eventually(() => expect(usedMib()).toBeLessThan(2 * RETAINED_MIB))
+  for (const name of names) await disk.delete(name)
+  await eventually(() => expect(usedMib()).toBeLessThan(24))
 })
 
 test('a directory of an older release shrinks without any write', async () => {
-  const older = new LevelStorage(opener(location, olderRelease(MIB)))
-  await write(older, 80, 40).finally(() => older.close())
+  const older = new LevelStorage(opener(location, olderRelease(4 * MIB)))
+  await bloat(older, older).finally(() => older.close())
   await using storage = new LevelStorage(opener(location, SCALED))
   await storage.load()
-  await eventually(() => expect(usedMib()).toBeLessThan(52))
+  await eventually(() => expect(usedMib()).toBeLessThan(12))
 })
 
 test('a shared directory of an older release shrinks, although its group is not opened', async () => {
   {
-    await using older = openShared(olderRelease(MIB))
+    await using older = openShared(olderRelease(4 * MIB))
     await using storage = older.group('idle')
-    await write(storage, 80, 40)
+    await bloat(storage, older)
   }
   await using disk = openShared(SCALED)
   await disk.list()
-  await eventually(() => expect(usedMib()).toBeLessThan(52))
+  await eventually(() => expect(usedMib()).toBeLessThan(12))
 })
