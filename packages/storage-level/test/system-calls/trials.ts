@@ -122,6 +122,8 @@ for (let hasStep = true; hasStep;) {
     copyLiveDirectory(original, faulty)
     hasStep = await runWithFault(faulty, terms, step)
     copyLiveDirectory(faulty, restarted)
+    // The copy omits lock files, but this one identifies an unfinished RocksDB directory.
+    if (existsSync(join(faulty, 'rocksdb.lock'))) writeFileSync(join(restarted, 'rocksdb.lock'), '')
     await checkRestart(restarted, terms)
   } catch (cause) {
     throw new Error(`step ${step} left ${readdirSync(faulty).join(' ')}`, { cause })
