@@ -1,6 +1,6 @@
 /*
  * Verifies that a follower's writes enter the log at most once, and in call order. Models
- * node/batch-order.ts, node/batch-appender.ts and node/forwarding.ts in raft-core. It extends
+ * node/proposals/batch-order.ts, node/proposals/batch-appender.ts and node/proposals/forwarding.ts in raft-core. It extends
  * repeated-batch.pml, which covers urgent batches and older leaders, to several writes. Each
  * `#ifndef` encloses one rule, and check.sh verifies that disabling it allows a violation.
  *

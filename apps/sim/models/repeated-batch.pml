@@ -1,6 +1,6 @@
 /*
  * Verifies that a write is applied at most once when a follower retransmits a batch. Models
- * node/retransmission.ts and its users in raft-core. Each `#ifndef` encloses one rule, and
+ * node/proposals/retransmission.ts and its users in raft-core. Each `#ifndef` encloses one rule, and
  * check.sh verifies that disabling it allows a duplicate write. batch-order.pml adds the rules for
  * batches that are not urgent.
  *

@@ -1,6 +1,6 @@
 /** Deprecated aliases, kept for backward compatibility. */
 import type { Environment } from './environment.ts'
-import { counterAt, raiseTo } from './node/raise.ts'
+import { counterAt, raiseTo } from './node/offline/raise.ts'
 
 export {
   /** @deprecated Use `describeEvent`. */ describeEvent as narrate,

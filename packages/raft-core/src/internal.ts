@@ -16,9 +16,9 @@ export { ApplyMonitor, noteRestored } from './contracts/state-machine-mistakes.t
 export { recognizeCopies } from './copies.ts'
 export { checkResults, withEntries } from './node/applier.ts'
 export { checkStateMachine, checkWaiting, warnUnknownCallOptions } from './node/arguments.ts'
-export { awaitReplay } from './node/await-replay.ts'
+export { awaitReplay } from './node/startup/await-replay.ts'
 export { START_OPTIONS } from './node/node.ts'
-export { nodeWarnings, type Report } from './node/node-warnings.ts'
+export { nodeWarnings, type Report } from './node/warnings/node-warnings.ts'
 export { leadsIn } from './node/run-while-leader.ts'
 export { stoppedStatus } from './node/status.ts'
 export { Watchers } from './node/watchers.ts'
@@ -29,16 +29,16 @@ export { statusMetrics } from './node/metrics/status-metrics.ts'
 
 // Inspecting and recovering the data of a stopped node
 export { findBackupKind, wrongBackupError } from './node/backup/backup-kind.ts'
-export { importSnapshot } from './node/bootstrap-from-state.ts'
-export { commitFirstCommands } from './node/first-commands.ts'
-export { inspectState } from './node/inspect-state.ts'
+export { importSnapshot } from './node/offline/bootstrap-from-state.ts'
+export { commitFirstCommands } from './node/offline/first-commands.ts'
+export { inspectState } from './node/startup/inspect-state.ts'
 export {
   checkStateOwner,
   findMissingSafeguard,
   INCOMPLETE_COPY,
   mayBeSameCluster,
-} from './node/owner.ts'
-export { checkBumps, counterAt, raise, raiseTo } from './node/raise.ts'
+} from './node/startup/owner.ts'
+export { checkBumps, counterAt, raise, raiseTo } from './node/offline/raise.ts'
 export { RECOVERY_TERM_STEP } from './protocol/removal.ts'
 export { loadSyncPoint } from './node/snapshots/sync-point.ts'
 

@@ -70,7 +70,11 @@ export const RULES = {
   ),
   noOp: rule('§8', 'protocol/roles.ts', 'A new leader appends an entry in its own term'),
   propose: rule('§5.3', 'protocol/propose.ts', 'The leader appends to its own log first'),
-  forward: rule('thesis 6.2', 'node/forwarding.ts', 'A follower forwards proposals to the leader'),
+  forward: rule(
+    'thesis 6.2',
+    'node/proposals/forwarding.ts',
+    'A follower forwards proposals to the leader',
+  ),
   append: rule(
     '§5.3',
     'protocol/append-entries.ts',

@@ -1,7 +1,7 @@
 /** Test messages that respect the size limit of a transport. */
 import type { Transport } from '../contracts/transport.ts'
 import type { AppendEntries } from '../messages.ts'
-import { fitTransport } from '../node/size-limits.ts'
+import { fitTransport } from '../node/proposals/size-limits.ts'
 import { resolveOptions } from '../options.ts'
 import type { Entry } from '../types.ts'
 import { seededBytes } from './check.ts'

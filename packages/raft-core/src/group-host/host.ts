@@ -1,7 +1,7 @@
 import type { GroupCatalog, GroupDisk } from '../contracts/group-catalog.ts'
 import { RaftError } from '../errors.ts'
 import { MetricRecorder } from '../node/metrics/recorder.ts'
-import type { SharedBudgets } from '../node/shared-budget.ts'
+import type { SharedBudgets } from '../node/proposals/shared-budget.ts'
 import type { SharedState } from '../shared-transport/group-transport.ts'
 import { share, type SharedTransport } from '../shared-transport/shared-transport.ts'
 import type { NodeId, Peer } from '../types.ts'

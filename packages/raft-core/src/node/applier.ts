@@ -8,8 +8,8 @@ import type { Raft } from '../protocol/raft.ts'
 import type { Entry, LogIndex, Term } from '../types.ts'
 import type { Warn } from '../warnings.ts'
 import { DURATION, type MetricRecorder } from './metrics/recorder.ts'
-import type { Report } from './node-warnings.ts'
-import type { Proposals } from './proposals.ts'
+import type { Report } from './warnings/node-warnings.ts'
+import type { Proposals } from './proposals/proposals.ts'
 import type { StateSnapshots } from './snapshots/state-snapshots.ts'
 
 type Snapshots = Pick<StateSnapshots, 'restore' | 'isReadingState' | 'noteCommand'>

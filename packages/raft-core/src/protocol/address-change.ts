@@ -7,7 +7,7 @@ import { membership, type RaftState } from './state.ts'
 /**
  * Updates the membership when a member restarts with a new address. Only the leader can change the
  * membership, so the member sends its address to the leader on every tick until the change is made.
- * Until then, peers reach the member as described in node/addresses.ts.
+ * Until then, peers reach the member as described in node/members/addresses.ts.
  */
 
 /**

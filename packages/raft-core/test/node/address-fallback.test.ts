@@ -1,6 +1,6 @@
 import { describe, expect, test } from 'vitest'
 import type { Transport } from '../../src/contracts/transport.ts'
-import { Addresses, type AddressMessage } from '../../src/node/addresses.ts'
+import { Addresses, type AddressMessage } from '../../src/node/members/addresses.ts'
 import type { Raft } from '../../src/protocol/raft.ts'
 import type { Peer } from '../../src/types.ts'
 import { expectBoundedBackoff } from '../support/backoff.ts'

@@ -1,6 +1,6 @@
 import * as fc from 'fast-check'
 import { expect, test } from 'vitest'
-import { AppliedSizes } from '../../src/node/applied-sizes.ts'
+import { AppliedSizes } from '../../src/node/snapshots/applied-sizes.ts'
 
 /** Generates batches of entry sizes. Each batch is applied in one call. */
 const batches = fc.array(fc.array(fc.nat({ max: 1000 }), { minLength: 1, maxLength: 5 }), {

@@ -1,6 +1,6 @@
 import { describe, expect, test } from 'vitest'
 import type { Message, Propose } from '../../src/messages.ts'
-import { BatchSequences } from '../../src/node/batch-order.ts'
+import { BatchSequences } from '../../src/node/proposals/batch-order.ts'
 import type { ProposeOptions } from '../../src/node/requests.ts'
 import { only, read, text } from '../support/messages.ts'
 import { watchOutcome, World } from '../support/world.ts'

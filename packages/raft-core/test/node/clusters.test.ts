@@ -1,5 +1,5 @@
 import { describe, expect, test } from 'vitest'
-import { recoverCluster } from '../../src/node/recover-cluster.ts'
+import { recoverCluster } from '../../src/node/offline/recover-cluster.ts'
 import { bootstrapMembership } from '../../src/types.ts'
 import { Disk } from '../support/disk.ts'
 import {

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest'
-import { CommandCopier } from '../../src/node/command-copier.ts'
+import { CommandCopier } from '../../src/node/proposals/command-copier.ts'
 
 test('copies stay intact, and each retains at most 8 KiB or its own size', () => {
   const copier = new CommandCopier()

@@ -1,6 +1,6 @@
 import { describe, expect, test, vi } from 'vitest'
-import { inspectState } from '../../src/node/inspect-state.ts'
-import { recoverCluster } from '../../src/node/recover-cluster.ts'
+import { inspectState } from '../../src/node/startup/inspect-state.ts'
+import { recoverCluster } from '../../src/node/offline/recover-cluster.ts'
 import { DurableListMachine } from '../support/durable-machine.ts'
 import { text, voters } from '../support/messages.ts'
 import { type Member, TestStorage, watchOutcome, World } from '../support/world.ts'

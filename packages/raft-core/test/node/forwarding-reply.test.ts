@@ -1,5 +1,5 @@
 import { describe, expect, test } from 'vitest'
-import { decodeReply } from '../../src/node/forwarding-reply.ts'
+import { decodeReply } from '../../src/node/proposals/forwarding-reply.ts'
 
 describe('a reply that accepts no command', () => {
   const order = { incarnation: 1, previous: 4 }

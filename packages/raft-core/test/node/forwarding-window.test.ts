@@ -1,5 +1,8 @@
 import { describe, expect, test } from 'vitest'
-import { ForwardingWindow, MAX_BATCH_BYTES as BATCH } from '../../src/node/forwarding-window.ts'
+import {
+  ForwardingWindow,
+  MAX_BATCH_BYTES as BATCH,
+} from '../../src/node/proposals/forwarding-window.ts'
 
 describe('the forwarding window', () => {
   /** Creates a window of twenty batches, with `count` batches in flight. */

@@ -1,10 +1,10 @@
 /** A follower's forwarding, with messages that the tests write themselves. */
 import { describe, expect, test } from 'vitest'
 import type { Message, Receipts } from '../../src/messages.ts'
-import { Forwarding } from '../../src/node/forwarding.ts'
-import { MAX_BATCH_BYTES as BATCH } from '../../src/node/forwarding-window.ts'
+import { Forwarding } from '../../src/node/proposals/forwarding.ts'
+import { MAX_BATCH_BYTES as BATCH } from '../../src/node/proposals/forwarding-window.ts'
 import { MetricRecorder } from '../../src/node/metrics/recorder.ts'
-import { Proposals } from '../../src/node/proposals.ts'
+import { Proposals } from '../../src/node/proposals/proposals.ts'
 import type { ProposeOptions } from '../../src/node/requests.ts'
 import { resolveOptions } from '../../src/options.ts'
 import type { Raft } from '../../src/protocol/raft.ts'

@@ -9,7 +9,7 @@ import type {
 } from '../../src/contracts/group-context.ts'
 import { RaftError } from '../../src/errors.ts'
 import type { RaftNode, StartOptions } from '../../src/node/node.ts'
-import { SharedBudget } from '../../src/node/shared-budget.ts'
+import { SharedBudget } from '../../src/node/proposals/shared-budget.ts'
 import { heartbeat, text, voters } from '../support/messages.ts'
 import { SyncedListMachine } from '../support/synced-machine.ts'
 import { ListMachine, watchOutcome, World } from '../support/world.ts'

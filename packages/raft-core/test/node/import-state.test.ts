@@ -4,8 +4,8 @@ import {
   bootstrapFromState,
   type BootstrapOptions,
   importSnapshot,
-} from '../../src/node/bootstrap-from-state.ts'
-import type { FirstCommands } from '../../src/node/first-commands.ts'
+} from '../../src/node/offline/bootstrap-from-state.ts'
+import type { FirstCommands } from '../../src/node/offline/first-commands.ts'
 import { Disk } from '../support/disk.ts'
 import { read, text, voters } from '../support/messages.ts'
 import { ListMachine, TestStorage, World } from '../support/world.ts'

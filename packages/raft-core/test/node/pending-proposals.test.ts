@@ -1,10 +1,10 @@
 import { describe, expect, test } from 'vitest'
 import { RaftError } from '../../src/errors.ts'
-import type { Batch } from '../../src/node/forwarded-batches.ts'
+import type { Batch } from '../../src/node/proposals/forwarded-batches.ts'
 import { MetricRecorder } from '../../src/node/metrics/recorder.ts'
-import { Proposals } from '../../src/node/proposals.ts'
+import { Proposals } from '../../src/node/proposals/proposals.ts'
 import type { ProposeOptions } from '../../src/node/requests.ts'
-import { SharedBudget } from '../../src/node/shared-budget.ts'
+import { SharedBudget } from '../../src/node/proposals/shared-budget.ts'
 import { type NodeOptions, resolveOptions } from '../../src/options.ts'
 import { macrotask, watchOutcome } from '../support/world.ts'
 

@@ -1,7 +1,7 @@
 import * as fc from 'fast-check'
 import { expect, test } from 'vitest'
-import { PlacedProposals } from '../../src/node/placed-proposals.ts'
-import type { Proposal } from '../../src/node/proposal.ts'
+import { PlacedProposals } from '../../src/node/proposals/placed-proposals.ts'
+import type { Proposal } from '../../src/node/proposals/proposal.ts'
 
 test('behaves like a Map by index, even if proposals enter and leave out of order', () => {
   const step = fc.tuple(fc.constantFrom('add', 'add', 'take', 'takeUpTo'), fc.nat(12))

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest'
-import { raiseTo } from '../../src/node/raise.ts'
+import { raiseTo } from '../../src/node/offline/raise.ts'
 
 test("a restored counter takes the clock's value only if that is higher than the backup's", () => {
   expect(raiseTo(501, 500, undefined)).toBe(501)

@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest'
 import type { AppendEntries, Receipt } from '../../src/messages.ts'
-import { ReceiptTracker } from '../../src/node/receipts.ts'
+import { ReceiptTracker } from '../../src/node/proposals/receipts.ts'
 import { text } from '../support/messages.ts'
 
 /** Creates a fake log and a `ReceiptTracker` for it. */

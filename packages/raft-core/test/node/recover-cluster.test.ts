@@ -1,6 +1,6 @@
 import { describe, expect, test, vi } from 'vitest'
-import type { FirstCommands } from '../../src/node/first-commands.ts'
-import { recoverCluster } from '../../src/node/recover-cluster.ts'
+import type { FirstCommands } from '../../src/node/offline/first-commands.ts'
+import { recoverCluster } from '../../src/node/offline/recover-cluster.ts'
 import { Disk } from '../support/disk.ts'
 import { DurableListMachine } from '../support/durable-machine.ts'
 import { commands, text, voters, without } from '../support/messages.ts'

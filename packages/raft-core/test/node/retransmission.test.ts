@@ -1,6 +1,6 @@
 import { describe, expect, test } from 'vitest'
 import type { Message } from '../../src/messages.ts'
-import { LossDetector } from '../../src/node/retransmission.ts'
+import { LossDetector } from '../../src/node/proposals/retransmission.ts'
 import { only, text } from '../support/messages.ts'
 import { watchOutcome, World } from '../support/world.ts'
 

@@ -1,7 +1,7 @@
 import { expect, test, vi } from 'vitest'
 import type { Environment } from '../../src/environment.ts'
 import { RaftError } from '../../src/errors.ts'
-import { Scheduler } from '../../src/node/scheduler.ts'
+import { Scheduler } from '../../src/node/scheduling/scheduler.ts'
 import { macrotask, watchOutcome } from '../support/world.ts'
 
 const STOPPED = new RaftError('STOPPED', 'stopped')

@@ -3,9 +3,16 @@ import { describe, expect, test } from 'vitest'
 import type { DurableSnapshotMeta } from '../../src/contracts/durable-state-machine.ts'
 import type { Stored } from '../../src/contracts/storage.ts'
 import type { Environment } from '../../src/environment.ts'
-import { advertisedAddress, findMembershipMistake } from '../../src/node/initial-membership.ts'
-import { checkStateOwner, findMissingSafeguard, mayBeSameCluster } from '../../src/node/owner.ts'
-import { checkBumps, raise, raiseTo } from '../../src/node/raise.ts'
+import {
+  advertisedAddress,
+  findMembershipMistake,
+} from '../../src/node/startup/initial-membership.ts'
+import {
+  checkStateOwner,
+  findMissingSafeguard,
+  mayBeSameCluster,
+} from '../../src/node/startup/owner.ts'
+import { checkBumps, raise, raiseTo } from '../../src/node/offline/raise.ts'
 import { withClusterId } from '../../src/node/snapshots/durable-state.ts'
 import {
   encodeSyncPoint,

@@ -1,5 +1,5 @@
 import { describe, expect, test } from 'vitest'
-import { recoverCluster } from '../../src/node/recover-cluster.ts'
+import { recoverCluster } from '../../src/node/offline/recover-cluster.ts'
 import { wrapStorage } from '../../src/wrap.ts'
 import { Disk } from '../support/disk.ts'
 import { DurableListMachine, type StateDisk } from '../support/durable-machine.ts'

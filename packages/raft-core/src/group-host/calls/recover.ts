@@ -1,7 +1,7 @@
 /** Recovery from a lost majority. */
 import type { Storage } from '../../contracts/storage.ts'
 import { RaftError } from '../../errors.ts'
-import { recoverCluster, type RecoveryOptions } from '../../node/recover-cluster.ts'
+import { recoverCluster, type RecoveryOptions } from '../../node/offline/recover-cluster.ts'
 import { drawClusterId } from '../../protocol/cluster-id.ts'
 import { formatReplicaId, processOf } from '../../shared-transport/replica-id.ts'
 import type { NodeId } from '../../types.ts'

@@ -2,7 +2,7 @@ import type { NodeOptions } from '../../options.ts'
 import type { Raft } from '../../protocol/raft.ts'
 import type { Trace } from '../../trace.ts'
 import type { LogIndex, NodeId } from '../../types.ts'
-import type { Report } from '../node-warnings.ts'
+import type { Report } from '../warnings/node-warnings.ts'
 import type { WriteQueue } from '../write-queue.ts'
 
 /**

@@ -7,7 +7,7 @@ import type { Environment } from '../../environment.ts'
 import { assert, InvariantError, RaftError } from '../../errors.ts'
 import { bootstrapMembership, type LogIndex, ORIGIN, type SnapshotMeta } from '../../types.ts'
 import type { Warn } from '../../warnings.ts'
-import type { Report } from '../node-warnings.ts'
+import type { Report } from '../warnings/node-warnings.ts'
 import { measured, prefetchFirst, untilAborted } from './snapshot-stream.ts'
 import { StateReader } from './state-reader.ts'
 import {

@@ -10,9 +10,9 @@ import type { Environment } from '../../environment.ts'
 import type { Raft } from '../../protocol/raft.ts'
 import { type LogIndex, type NodeId, ORIGIN, type SnapshotMeta } from '../../types.ts'
 import type { Warn } from '../../warnings.ts'
-import type { Lifetime } from '../lifetime.ts'
-import type { Report } from '../node-warnings.ts'
-import type { Scheduler } from '../scheduler.ts'
+import type { Lifetime } from '../scheduling/lifetime.ts'
+import type { Report } from '../warnings/node-warnings.ts'
+import type { Scheduler } from '../scheduling/scheduler.ts'
 import type { StateReader } from './state-reader.ts'
 
 /** What an adapter compares the state machine with. */

@@ -13,7 +13,7 @@ import type { Storage, Stored } from '../../contracts/storage.ts'
 import { RaftError } from '../../errors.ts'
 import type { LogIndex, NodeId } from '../../types.ts'
 import { checkMembership } from '../arguments.ts'
-import { checkStateOwner } from '../owner.ts'
+import { checkStateOwner } from '../startup/owner.ts'
 import { lastIndexWith } from './state-snapshots.ts'
 
 const FORMAT = 1

@@ -1,0 +1,192 @@
+import type { Transport } from '../../contracts/transport.ts'
+import type { Heartbeat, Message, PreVote, RequestVote } from '../../messages.ts'
+import { type Raft, stateOf } from '../../protocol/raft.ts'
+import type { NodeId, Peer } from '../../types.ts'
+import type { Relocated } from './relocation.ts'
+
+/**
+ * Maximum number of peer addresses to cache from incoming messages. It is well above any realistic
+ * cluster size. The oldest address is evicted first.
+ */
+const MAX_LEARNED = 64
+
+/** Limits the growth of the time for which each address is tried, as a multiple of `minTicks`. */
+const MAX_BACKOFF = 8
+
+/** A member's fallback address. */
+interface Alternative {
+  readonly address: string
+  /** The tick of the last address switch. */
+  readonly since: number
+  /** The number of switches since the last connection. */
+  readonly switches: number
+}
+
+/** Messages that contain the address of their sender. */
+export type AddressMessage = Heartbeat | PreVote | RequestVote
+
+export function hasAddress(message: Message): message is AddressMessage {
+  const { type } = message
+  return type === 'heartbeat' || type === 'pre-vote' || type === 'request-vote'
+}
+
+/**
+ * Tracks peer addresses. They normally come from the membership in the log, but a node that was
+ * down when the current leader joined has no address to reply to. Leaders and candidates therefore
+ * include their address in their messages.
+ *
+ * The address in a message can differ from the address in the membership, and either may be
+ * outdated. The node then alternates between the two whenever delivery fails.
+ *
+ * If several members have moved, none of their messages arrive. The node therefore also tries the
+ * addresses in its options, until it has connected to the member.
+ */
+export class Addresses {
+  readonly #transport: Transport
+  #known: readonly Peer[]
+  /** Addresses taken from incoming messages. They override the addresses in `#known`. */
+  readonly #learned = new Map<NodeId, string>()
+  /** The non-members in `#learned` that have sent only pre-votes. */
+  readonly #untrusted = new Set<NodeId>()
+  /** Fallback addresses by member id. */
+  readonly #alternatives = new Map<NodeId, Alternative>()
+
+  /** Addresses from the options that differ from the membership and may still be correct. */
+  readonly #configured = new Map<NodeId, string>()
+  /** Replacements for the stored addresses (see relocation.ts). A member with null is not contacted. */
+  readonly #relocated = new Map<NodeId, string | null>()
+
+  constructor(transport: Transport, contacts: readonly Peer[]) {
+    this.#transport = transport
+    this.#known = contacts
+  }
+
+  /** Sets the stored addresses, with the `configured` addresses as fallbacks. */
+  start(
+    peers: readonly Peer[],
+    configured: readonly Peer[],
+    relocated: Relocated = new Map(),
+  ): void {
+    if (peers.length > 0) this.#known = peers
+    for (const [id, address] of relocated) this.#relocated.set(id, address)
+    this.#announce()
+    for (const { id, address } of new Map(configured.map((peer) => [peer.id, peer])).values()) {
+      if (address === '' || address === (this.#knownAddressOf(id) ?? address)) continue
+      this.#configured.set(id, address)
+      this.#setAlternative(id, address)
+    }
+  }
+
+  /** Records that the current address of a member works. */
+  connected(id: NodeId): void {
+    const alternative = this.#alternatives.get(id)
+    if (alternative === undefined) return
+    this.#alternatives.set(id, { ...alternative, switches: 0 })
+    const configured = this.#configured.get(id)
+    if (configured === undefined) return
+    this.#alternatives.delete(id)
+    if (configured !== this.#addressOf(id)) this.#configured.delete(id)
+  }
+
+  /**
+   * Updates the addresses after a membership change. A joining node has no membership yet, so it
+   * keeps using its `contacts` option while `peers` is empty.
+   */
+  follow(peers: readonly Peer[]): void {
+    for (const { id, address } of peers)
+      if (address !== this.#knownAddressOf(id)) {
+        this.#learned.delete(id)
+        this.#untrusted.delete(id)
+        this.#alternatives.delete(id)
+        this.#configured.delete(id)
+        this.#relocated.delete(id)
+      }
+    if (peers.length > 0) this.#known = peers
+    this.#announce()
+  }
+
+  /**
+   * Records the sender's advertised address. The address takes effect immediately if the sender is
+   * the leader or has no known address. Otherwise, it is kept as a fallback.
+   */
+  learn({ type, from, address }: AddressMessage, raft: Raft): void {
+    const { leader, membership, foreignNodes } = raft
+    const isLeader = leader === from
+    // Ignore addresses advertised by removed nodes.
+    if (!isLeader && membership.removed.some(({ id }) => id === from)) return
+    const known = this.#addressOf(from)
+    if (address === '') return
+    if (this.#relocated.has(from) && !foreignNodes.has(from)) this.#locate(from, address, raft)
+    if (type === 'pre-vote' || foreignNodes.has(from)) {
+      if (known === undefined) this.#untrusted.add(from)
+    } else if (this.#untrusted.delete(from)) return this.#use(from, address)
+    if (address === known) return
+    // Another cluster may use the same ids, and must not redirect a member's messages.
+    if (foreignNodes.has(from) && this.#knownAddressOf(from) !== undefined) return
+    // A member without the `address` option advertises its stored address, even if it has moved.
+    const mayBeStale = this.#configured.has(from) && address === this.#knownAddressOf(from)
+    if (known === undefined || (isLeader && !mayBeStale)) this.#use(from, address)
+    else if (this.#alternatives.get(from)?.address !== address) this.#setAlternative(from, address)
+  }
+
+  /** Handles the advertised address of a member whose stored address is not tried. */
+  #locate(id: NodeId, address: string, raft: Raft): void {
+    const isStored = address === this.#knownAddressOf(id)
+    // A member that has stayed knows only the original of this node, so this node is not a copy.
+    // Without the `address` option, however, copies advertise the stored addresses too.
+    if (isStored && stateOf(raft).address) this.#relocated.delete(id)
+    else if (!isStored && this.#relocated.get(id) === null) this.#relocated.set(id, address)
+    else return
+    this.#announce()
+  }
+
+  #setAlternative(id: NodeId, address: string): void {
+    this.#alternatives.set(id, { address, since: Number.NEGATIVE_INFINITY, switches: 0 })
+  }
+
+  /**
+   * Switches to a member's fallback address after a delivery failure. Each address is tried for at
+   * least `minTicks`, and for longer in later rounds, to allow time to connect over a slow link.
+   */
+  switchAddress(
+    id: NodeId,
+    { now, minTicks }: { readonly now: number; readonly minTicks: number },
+  ): void {
+    const alternative = this.#alternatives.get(id)
+    const address = this.#addressOf(id)
+    if (alternative === undefined || address === undefined) return
+    const { since, switches } = alternative
+    if (now - since < minTicks * Math.min(1 + Math.floor(switches / 4), MAX_BACKOFF)) return
+    this.#alternatives.set(id, { address, since: now, switches: switches + 1 })
+    this.#use(id, alternative.address)
+  }
+
+  #use(id: NodeId, address: string): void {
+    this.#learned.delete(id)
+    this.#learned.set(id, address)
+    const [oldest] = this.#learned.keys()
+    if (this.#learned.size > MAX_LEARNED && oldest !== undefined) {
+      this.#learned.delete(oldest)
+      this.#untrusted.delete(oldest)
+    }
+    this.#announce()
+  }
+
+  #addressOf(id: NodeId): string | undefined {
+    return this.#learned.get(id) ?? this.#knownAddressOf(id)
+  }
+
+  #knownAddressOf(id: NodeId): string | undefined {
+    return this.#known.find((peer) => peer.id === id)?.address
+  }
+
+  #announce(): void {
+    const known = this.#known.filter(({ id }) => !this.#learned.has(id))
+    const learned = [...this.#learned].map(([id, address]) => ({ id, address }))
+    const peers = [...known, ...learned].flatMap(({ id, address }) => {
+      const replacement = address === this.#knownAddressOf(id) ? this.#relocated.get(id) : undefined
+      return replacement === null ? [] : [{ id, address: replacement ?? address }]
+    })
+    this.#transport.setPeers(peers, [...this.#untrusted])
+  }
+}

@@ -1,0 +1,65 @@
+/**
+ * Raises a counter, such as the term, after a restore.
+ *
+ * Applications use such counters as fencing tokens, so a restored cluster must not reuse their
+ * values. The backup does not record the values issued after it was taken. The new value therefore
+ * comes from a counter based on the wall clock, which grows faster than any cluster can commit
+ * writes.
+ */
+import { checkInteger } from '../../checks.ts'
+import type { Environment } from '../../environment.ts'
+
+/** 2025-01-01T00:00:00Z. */
+const EPOCH_MS = 1_735_689_600_000
+/**
+ * Growth rate of the clock-based counter. At this rate, the counter stays below 2^53 until the year
+ * 2310.
+ */
+const COUNTS_PER_MS = 1_000
+/**
+ * Fallback increment for the backup's counter. Used if there is no wall clock, or if the
+ * clock-based counter is not higher than the value in the backup.
+ */
+const STEP = 1_000_000_000
+
+/**
+ * Returns the first term of a restored cluster: `last + bump` if `bump` is given, otherwise a
+ * clock-derived value above `last`.
+ *
+ * @internal
+ */
+export function raise(last: number, bump: number | undefined, environment: Environment): number {
+  return raiseTo(counterAt(environment.timeOfDay?.() ?? 0), last, bump)
+}
+
+/**
+ * Returns the clock-based counter at `timeMs`, in milliseconds since 1970.
+ *
+ * @internal
+ */
+export function counterAt(timeMs: number): number {
+  return Math.floor((timeMs - EPOCH_MS) * COUNTS_PER_MS)
+}
+
+/**
+ * Like {@link raise}, for a caller that derives its own value, `byClock`, from the clock.
+ *
+ * @internal
+ */
+export function raiseTo(byClock: number, last: number, bump: number | undefined): number {
+  const raised = bump === undefined && byClock > last ? byClock : last + (bump ?? STEP)
+  if (!Number.isSafeInteger(raised))
+    throw new RangeError(
+      `the counter ${last} cannot be raised to ${raised}, which is not a safe integer: check the clock, or use a smaller bump`,
+    )
+  return raised
+}
+
+/**
+ * Validates options such as `bumpTerm`. Each value must be undefined or a non-negative integer.
+ *
+ * @internal
+ */
+export function checkBumps(bumps: Readonly<Record<string, number | undefined>>): void {
+  for (const [name, bump = 0] of Object.entries(bumps)) checkInteger(name, bump)
+}

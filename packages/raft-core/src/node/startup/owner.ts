@@ -1,0 +1,115 @@
+import type { DurableSnapshotMeta } from '../../contracts/durable-state-machine.ts'
+import type { Stored } from '../../contracts/storage.ts'
+import { RaftError } from '../../errors.ts'
+import { CLUSTER_ID_INDEX } from '../../protocol/cluster-id.ts'
+import type { LogIndex, Membership, NodeId } from '../../types.ts'
+import { storedMemberships } from './initial-membership.ts'
+
+/**
+ * A sentinel commit index that marks the target of a copy or a restore as incomplete. The commit
+ * index is used because every storage implementation persists it. Older releases also reject this
+ * value, because it is beyond the end of the log.
+ *
+ * @internal
+ */
+export const INCOMPLETE_COPY: LogIndex = Number.MAX_SAFE_INTEGER
+
+/** Throws `WRONG_STORAGE` if a copy or restore to the storage was interrupted. */
+export function checkComplete({ hardState }: Stored, name: string): void {
+  if (hardState.commitIndex !== INCOMPLETE_COPY) return
+  throw new RaftError(
+    'WRONG_STORAGE',
+    `${name} is an incomplete copy, and was not changed: delete it. Then run copyStorage again ` +
+      'from the original storage, or repeat the restore or the import',
+  )
+}
+
+/**
+ * Throws `WRONG_STORAGE` if the storage is an incomplete copy or belongs to another node. A node
+ * that used another node's storage could vote twice in one term (§5.2). The node id is checked only
+ * if the storage has recorded one.
+ */
+export function checkOwner(stored: Stored, id: NodeId): void {
+  checkComplete(stored, 'the storage')
+  const { owner } = stored
+  if (owner === undefined || owner === null || owner.node === id) return
+  throw new RaftError(
+    'WRONG_STORAGE',
+    `the storage belongs to node ${owner.node}, not to ${id}: start the node with its own storage`,
+  )
+}
+
+/**
+ * Throws `WRONG_STORAGE` if a durable state machine's snapshot cannot have come from this log or its
+ * cluster. The node would otherwise serve that state, and discard a log that does not match it.
+ *
+ * @internal
+ */
+export function checkStateOwner(stored: Stored, state: DurableSnapshotMeta | null): void {
+  if (state === null || state.position.index === 0) return
+  const { hardState, lastIndex, snapshot } = stored
+  // A node persists its term before it stores any snapshot.
+  if (hardState.term === 0 && lastIndex === 0 && snapshot === null)
+    throw new RaftError(
+      'WRONG_STORAGE',
+      `the state machine has data up to entry ${state.position.index}, but the storage is empty; ` +
+        'neither was modified. Check the location of the storage. If the log is lost, replace ' +
+        'this member, and keep its state if no other member has the data',
+    )
+  if (isForeignState(stored, state))
+    throw new RaftError(
+      'WRONG_STORAGE',
+      'the state machine and the storage belong to different clusters; neither was modified: ' +
+        'check both locations. After restoring a backup, start with an empty state machine',
+    )
+}
+
+/**
+ * Returns a warning if the storage or a durable state machine lacks a field that `checkOwner` or
+ * `checkStateOwner` needs, or null. Adapters for earlier releases lack them, and must still start.
+ *
+ * @internal
+ */
+export function findMissingSafeguard(
+  { owner }: Stored,
+  state: DurableSnapshotMeta | null,
+): string | null {
+  if (owner === undefined)
+    return (
+      'the storage does not return owner from load, so the node cannot detect the storage of ' +
+      "another node: store each batch's owner, and return the latest one"
+    )
+  if (state === null || typeof state.clusterId === 'number') return null
+  if (owner === null || owner.cluster === null || state.position.index < CLUSTER_ID_INDEX)
+    return null
+  return (
+    "the state machine's snapshot has no clusterId, so the node cannot always detect the state of " +
+    'another cluster: store meta.clusterId, and return it from loadSnapshot. After an upgrade ' +
+    'from release 0.5, this is expected until the next snapshot'
+  )
+}
+
+function isForeignState(stored: Stored, state: DurableSnapshotMeta): boolean {
+  const cluster = stored.owner?.cluster ?? null
+  if (cluster !== null && state.clusterId !== undefined) return cluster !== state.clusterId
+  // Without both ids, as in data from older releases, only a contradiction can be detected.
+  const latest = storedMemberships(stored).at(-1)?.membership
+  if (latest !== undefined && !mayBeSameCluster(latest, state.membership)) return true
+  const { hardState, compacted, termRuns, lastIndex } = stored
+  const index = Math.min(state.position.index, hardState.commitIndex, lastIndex)
+  if (index < Math.max(compacted.index, CLUSTER_ID_INDEX)) return false
+  const term = termRuns.findLast(({ from }) => from <= index)?.term ?? compacted.term
+  return index === state.position.index ? term !== state.position.term : term > state.position.term
+}
+
+/**
+ * Returns true if the memberships have a node in common, or if either is empty. Ids are never
+ * reused, and a membership also lists the removed nodes.
+ *
+ * @internal
+ */
+export function mayBeSameCluster(a: Membership, b: Membership): boolean {
+  const ids = new Set([...a.peers, ...a.removed].map(({ id }) => id))
+  const others = [...b.peers, ...b.removed]
+  return ids.size === 0 || others.length === 0 || others.some(({ id }) => ids.has(id))
+}

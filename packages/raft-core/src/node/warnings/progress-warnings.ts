@@ -1,0 +1,84 @@
+import { type Environment, runAfter } from '../../environment.ts'
+import { type Raft, stateOf } from '../../protocol/raft.ts'
+import { isDiskStalled } from '../../protocol/state.ts'
+import { OUTAGE_MS } from '../../warnings.ts'
+import type { Report } from './node-warnings.ts'
+
+const STALL_MS = 60_000
+
+const STALLS = {
+  disk: {
+    limitMs: STALL_MS,
+    message: 'has waited a minute for a write to its storage. Check the disk and its free space',
+  },
+  apply: {
+    limitMs: STALL_MS,
+    message:
+      'has applied no committed entry for a minute. Check what the apply method is waiting for',
+  },
+  restore: {
+    limitMs: OUTAGE_MS,
+    message: `has been loading a snapshot for ${OUTAGE_MS / 60_000} minutes. Unless it is very large, check what the restore method is waiting for`,
+  },
+  leader: {
+    limitMs: OUTAGE_MS,
+    message: `has had no leader for ${OUTAGE_MS / 60_000} minutes. Start a majority of the voters, and check the network. If this node is new, call addMember on the leader`,
+  },
+}
+
+type Stall = keyof typeof STALLS
+
+interface Parts {
+  readonly raft: Raft
+  readonly environment: Environment
+  readonly applier: { readonly isRestoring: boolean }
+  readonly snapshots: { readonly isReadingState: boolean }
+  readonly report: Report
+  readonly isGroup: boolean
+}
+
+/** Warns once each time that a running node cannot serve for a long time. */
+export class ProgressWarnings {
+  readonly #parts: Parts
+  #stall: Stall | null = null
+  #stalledMs = 0
+  #cancelTimer: (() => void) | null = null
+
+  constructor(parts: Parts) {
+    this.#parts = parts
+  }
+
+  advance(elapsedMs: number): void {
+    const stall = this.#findStall()
+    const beforeMs = stall === this.#stall ? this.#stalledMs : 0
+    this.#stall = stall
+    if (stall === null) return
+    this.#stalledMs = beforeMs + elapsedMs
+    const { limitMs, message } = STALLS[stall]
+    if (beforeMs < limitMs && this.#stalledMs >= limitMs)
+      this.#parts.report('progress', `node ${this.#parts.raft.id} ${message}`)
+  }
+
+  /** The node of a group stops ticking while it is blocked, so a timer takes over. */
+  setPaused(isPaused: boolean): void {
+    this.#cancelTimer?.()
+    this.#cancelTimer = null
+    this.advance(0)
+    if (!isPaused || this.#stall === null) return
+    const { limitMs } = STALLS[this.#stall]
+    if (this.#stalledMs < limitMs)
+      this.#cancelTimer = runAfter(this.#parts.environment, limitMs, () => this.advance(limitMs))
+  }
+
+  #findStall(): Stall | null {
+    const { raft, applier, snapshots, isGroup } = this.#parts
+    const state = stateOf(raft)
+    if (isDiskStalled(state)) return 'disk'
+    if (applier.isRestoring) return 'restore'
+    // A large snapshot takes long, and a stalled one has its own warning.
+    const isCopying = snapshots.isReadingState
+    if (state.unappliedTicks >= state.options.electionTicks && !isCopying) return 'apply'
+    // For groups, the transport reports each lost process once. A blocked bootstrap has its own warning.
+    return raft.leader === null && !isGroup && raft.bootstrapBlockers === null ? 'leader' : null
+  }
+}
