@@ -1,13 +1,13 @@
-import { bootstrapMembership, startNode } from '@coracle/raft-core'
+import { startNode } from '@coracle/raft-core'
 import { memoryStorage } from '@coracle/storage-memory'
 import { memoryNetwork } from '@coracle/transport-memory'
 import { counter } from './counter.ts'
 
 const network = memoryNetwork()
-const membership = bootstrapMembership(['a', 'b', 'c'].map((id) => ({ id, address: '' })))
+const membership = ['a', 'b', 'c'].map((id) => ({ id, address: '' }))
 
 const members = await Promise.all(
-  membership.voters.map(async (id) => {
+  membership.map(async ({ id }) => {
     const parts = { storage: memoryStorage(), transport: network.transport(id) }
     const stateMachine = counter()
     const node = await startNode({ id, membership, stateMachine, ...parts })

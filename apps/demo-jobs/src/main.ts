@@ -1,15 +1,15 @@
 /** `node dist/main.js DIRECTORY [add TEXT | take WORKER | finish ID]`: runs a command and prints the jobs. */
-import { bootstrapMembership, startNode } from '@coracle/raft-core'
+import { startNode } from '@coracle/raft-core'
 import { fileStateFiles, fileStorage } from '@coracle/storage-file'
 import { memoryNetwork } from '@coracle/transport-memory'
 import { JobTable } from './job-table.ts'
 
 const [directory = 'jobs', ...command] = process.argv.slice(2)
 const network = memoryNetwork()
-const membership = bootstrapMembership(['a', 'b', 'c'].map((id) => ({ id, address: '' })))
+const membership = ['a', 'b', 'c'].map((id) => ({ id, address: '' }))
 
 const members = await Promise.all(
-  membership.voters.map(async (id) => {
+  membership.map(async ({ id }) => {
     const storage = fileStorage({ location: `${directory}/${id}/log` })
     const files = fileStateFiles({ location: `${directory}/${id}/state` })
     const stateMachine = new JobTable(files)

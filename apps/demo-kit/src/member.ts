@@ -1,5 +1,5 @@
 /** The parts of a member's program that do not depend on its state machine. */
-import { describeEvent, type RaftEvent, type StartedNode } from '@coracle/raft-core'
+import { describeEvent, type RaftEvent, type RunningNode } from '@coracle/raft-core'
 import { parseAddress } from '@coracle/raft-core/transport'
 import { HttpError, type Routes } from './http.ts'
 
@@ -11,7 +11,7 @@ export function printEvents(event: RaftEvent): void {
     console.log(`  ${event.node} installed a snapshot at log index ${event.position.index}`)
 }
 
-export function adminRoutes(node: StartedNode): Routes {
+export function adminRoutes(node: RunningNode): Routes {
   const { id } = node
   return {
     'GET /status'() {
@@ -50,7 +50,7 @@ export function adminRoutes(node: StartedNode): Routes {
 }
 
 /** Resolves when a signal arrives, the launcher exits or the node is removed. Rejects if it fails. */
-export async function runUntilStopped(node?: StartedNode): Promise<void> {
+export async function runUntilStopped(node?: RunningNode): Promise<void> {
   const shutdown = new Promise<null>((resolve) => {
     for (const event of ['SIGINT', 'SIGTERM', 'disconnect']) process.on(event, () => resolve(null))
   })

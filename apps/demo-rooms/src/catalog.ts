@@ -3,7 +3,7 @@ import { json } from 'node:stream/consumers'
 import {
   type Command,
   type Peer,
-  type StartedNode,
+  type RunningNode,
   startNode,
   type StateMachine,
   UnknownCommandError,
@@ -27,7 +27,7 @@ export interface Process extends Peer {
 }
 
 export interface Catalog {
-  readonly node: StartedNode<void>
+  readonly node: RunningNode<void>
   readonly state: CatalogState
   change(change: Change): Promise<unknown>
   isInUse(): boolean

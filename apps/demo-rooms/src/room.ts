@@ -1,6 +1,6 @@
 /** One chat room: a Raft node whose state machine keeps the latest messages. */
 import { json } from 'node:stream/consumers'
-import { type Command, type StartedNode, startNode, type StateMachine } from '@coracle/raft-core'
+import { type Command, type RunningNode, startNode, type StateMachine } from '@coracle/raft-core'
 import type { GroupOptions } from '@coracle/raft-core/groups'
 
 export interface Message {
@@ -10,7 +10,7 @@ export interface Message {
 }
 
 export interface Room {
-  readonly node: StartedNode<Message>
+  readonly node: RunningNode<Message>
   readonly history: History
 }
 

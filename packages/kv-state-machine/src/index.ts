@@ -7,17 +7,12 @@
 // Starting a store
 export { startKvStore } from './store/kv-store.ts'
 export { kvStateMachine } from './machine/state-machine.ts'
-export type {
-  StartKvStoreOptions,
-  KvStoreOptions,
-  ClusteredKvStoreOptions,
-  KvClusterMember,
-} from './store/contract.ts'
+export type { StartKvStoreOptions } from './store/contract.ts'
 export type { KvStateMachineOptions } from './machine/contract.ts'
 export type { AutoCompaction } from './maintenance/compaction-policy.ts'
 
 // Reading and writing
-export type { KvStore, StartedKvStore, RunningKvStore, ClusteredKvStore } from './store/contract.ts'
+export type { RunningKvStore } from './store/contract.ts'
 export type { KvBytes, KvKeys, KvPair, KvRangeOptions, KvRange } from './store/contract.ts'
 export type { KvTxn, KvCondition, KvOperation, KvTxnOutcome } from './store/contract.ts'
 export { KvError } from './store/kv-error.ts'
@@ -35,6 +30,13 @@ export {
   type KvOnDisk,
 } from './machine/durable-state-machine.ts'
 export type * from './engine/files/disk-health.ts'
+
+// Running on a cluster member
+export type {
+  ClusteredKvStoreOptions,
+  ClusteredKvStore,
+  KvClusterMember,
+} from './store/contract.ts'
 
 // Recovering data
 export { restoreKvStore } from './recovery/restore-store.ts'
@@ -115,6 +117,9 @@ export {
   PairsGoneError,
   type PlannedPairs,
 } from './engine/pairs.ts'
+
+// Base types
+export type { KvStore, StartedKvStore, KvStoreOptions } from './store/contract.ts'
 
 // Internal helpers for the servers
 export { checkTxnInBatches } from './commands/checks.ts'

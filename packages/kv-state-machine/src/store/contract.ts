@@ -16,7 +16,7 @@ import type { KvStateMachine } from '../machine/contract.ts'
 import type { CooperativeKvStateMachine } from '../machine/cooperative-state-machine.ts'
 import type { AutoCompaction } from '../maintenance/compaction-policy.ts'
 
-/** The options of `startNode`, with a key-value state machine. */
+/** Start options that require a `stateMachine`. Use {@link StartKvStoreOptions} in new code. */
 export interface KvStoreOptions extends StartOptions<KvResult> {
   /** A new `kvStateMachine()` or `durableKvStateMachine(files)`. */
   readonly stateMachine: KvStateMachine
@@ -74,18 +74,7 @@ export interface ClusteredKvStore<Member extends KvClusterMember> extends Omit<
   readonly member: Member
 }
 
-/**
- * A replicated key-value store. All methods can be called on any member, not only the leader.
- *
- * Methods can reject with:
- * - TypeError or RangeError for invalid arguments. The request had no effect.
- * - {@link KvError} if the state machine rejected the request. The request had no effect.
- * - `RaftError` if replication failed. The error code indicates whether a write may have been
- *   applied.
- *
- * Writes are applied in call order, except lease grants and renewals. An aborted write may still be
- * applied, but never after a later one.
- */
+/** The basic methods of a store. Use {@link RunningKvStore} in new code. */
 export interface KvStore extends Closable {
   /**
    * The underlying Raft node. Use it to get the node's status, take snapshots and change
@@ -151,8 +140,21 @@ export interface KvStore extends Closable {
   close(): Promise<void>
 }
 
-/** The store that `startKvStore` returns. */
+/**
+ * A replicated key-value store, as returned by {@link startKvStore}. All methods can be called on
+ * any member, not only the leader.
+ *
+ * Methods can reject with:
+ * - TypeError or RangeError for invalid arguments. The request had no effect.
+ * - {@link KvError} if the state machine rejected the request. The request had no effect.
+ * - `RaftError` if replication failed. The error code indicates whether a write may have been
+ *   applied.
+ *
+ * Writes are applied in call order, except lease grants and renewals. An aborted write may still be
+ * applied, but never after a later one.
+ */
 export interface RunningKvStore extends StartedKvStore {
+  /** The underlying Raft node, for its status, snapshots and membership changes. */
   readonly node: RunningNode<KvResult>
   /** Streams a backup for {@link restoreKvStore}, with the guarantees and errors of `node.backup`. */
   backup(options?: ReadOptions): AsyncIterable<Uint8Array>
@@ -160,7 +162,7 @@ export interface RunningKvStore extends StartedKvStore {
   metrics(): readonly Metric[]
 }
 
-/** A store with batched watches, mirrors and self-renewing leases. */
+/** A store without `backup` and `metrics`. Use {@link RunningKvStore} in new code. */
 export interface StartedKvStore extends KvStore {
   /**
    * Like `watch`, but yields batches of complete revisions, so that a watch can be resumed at a
