@@ -20,7 +20,8 @@ export function findInternalExports(directory) {
 
 /**
  * Returns the exports of each file, in source order. An export's `task` is the last line comment above
- * it, or null. Its `target` is the symbol of the declaration.
+ * it, or null. Its `target` is the symbol of the declaration, and `deprecation` is the text of its
+ * deprecation tag.
  *
  * @param {string[]} files
  */
@@ -56,6 +57,9 @@ function exportsOf(checker, source) {
         target,
         isInternal: hasTag(target, 'internal'),
         isDeprecated: hasTag(symbol, 'deprecated'),
+        deprecation: ts.getTextOfJSDocComment(
+          ts.getJSDocDeprecatedTag(symbol.declarations[0])?.comment,
+        ),
       }
     })
     .sort((a, b) => a.position - b.position)

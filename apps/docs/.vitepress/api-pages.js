@@ -24,8 +24,8 @@ const SUBPATH_TASKS = {
 }
 
 /**
- * Returns the libraries with their pages. An entry point whose exports are grouped by line comments has
- * a page for each of these tasks. Any other entry point has one page.
+ * Returns the libraries with their pages and deprecated exports. An entry point whose exports are
+ * grouped by line comments has a page for each of these tasks. Any other entry point has one page.
  */
 export function listPackages() {
   const packages = libraries(ROOT).map((library) => ({
@@ -35,9 +35,11 @@ export function listPackages() {
   }))
   const files = packages.flatMap(({ entries }) => entries.map(({ file }) => file))
   const exports = readExports(files)
+  const exportsOf = ({ file }) => exports[files.indexOf(file)]
   return packages.map(({ entries, ...library }) => ({
     ...library,
-    pages: entries.flatMap((entry) => listPages(entry, exports[files.indexOf(entry.file)])),
+    pages: entries.flatMap((entry) => listPages(entry, exportsOf(entry))),
+    deprecated: entries.flatMap(exportsOf).filter(({ isDeprecated }) => isDeprecated),
   }))
 }
 

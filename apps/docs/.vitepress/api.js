@@ -2,6 +2,7 @@
 import { mkdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { Application, Converter, ReflectionKind } from 'typedoc'
+import { formatOverview } from './api-overview.js'
 import { listPackages } from './api-pages.js'
 import { SITE } from './routes.js'
 
@@ -131,22 +132,6 @@ function isDeprecated(reflection) {
 function replaceTitle({ route, task, entry }) {
   const title = `# ${task ?? entry.name}\n\nImport these names from \`@coracle/${entry.name}\`.`
   writeFileSync(fileOf(route), readFileSync(fileOf(route), 'utf8').replace(/^# .*/m, title))
-}
-
-function formatOverview({ name, description, pages }) {
-  const rows = pages.map(({ task, route, names }) => {
-    const first = names.slice(0, 3).map((each) => `\`${each}\``)
-    const more = names.length > first.length ? ` and ${names.length - first.length} more` : ''
-    return `| [${task}](${route}.md) | ${first.join(', ')}${more} |`
-  })
-  return `# ${name}
-
-${description}. See [the package's guide](../../../packages/${name}/README.md) for examples.
-
-| task | exports |
-|---|---|
-${rows.join('\n')}
-`
 }
 
 /** Groups the packages by audience. The sidebar is built from this page. */

@@ -14,7 +14,12 @@ beforeEach(async () => {
   await write('tagged.ts', '/** @internal */', 'export const tagged = 1')
   await write('untagged.ts', 'export const untagged = 1')
   await write('internal.ts', `export { untagged } from './untagged.ts'`)
-  await write('deprecated.ts', 'export {', '/** @deprecated */ tagged', `} from './tagged.ts'`)
+  await write(
+    'deprecated.ts',
+    'export {',
+    '/** @deprecated Use start. */ tagged',
+    `} from './tagged.ts'`,
+  )
   return () => rm(directory, { recursive: true })
 })
 
@@ -43,7 +48,7 @@ test('exports are listed in source order, each with the task above it', async ()
     `export * from './untagged.ts'`,
   )
   expect(readExports([join(directory, 'index.ts')])[0]).toMatchObject([
-    { name: 'tagged', task: null, isDeprecated: true },
+    { name: 'tagged', task: null, isDeprecated: true, deprecation: 'Use start.' },
     { name: 'Options', task: 'Starting', isDeprecated: false },
     { name: 'start', task: 'Starting' },
     { name: 'untagged', task: 'Counting' },
