@@ -1369,6 +1369,15 @@ importers:
         specifier: workspace:*
         version: link:../../tooling/test-support
 
+  packages/test-transport:
+    dependencies:
+      '@coracle/raft-core':
+        specifier: workspace:*
+        version: link:../raft-core
+      '@coracle/tooling-test-support':
+        specifier: workspace:*
+        version: link:../../tooling/test-support
+
   packages/transport-grpc:
     dependencies:
       '@coracle/raft-core':
@@ -1381,6 +1390,9 @@ importers:
       '@coracle/storage-memory':
         specifier: workspace:*
         version: link:../storage-memory
+      '@coracle/test-transport':
+        specifier: workspace:*
+        version: link:../test-transport
       '@coracle/tooling-test-support':
         specifier: workspace:*
         version: link:../../tooling/test-support
@@ -1404,6 +1416,9 @@ importers:
         specifier: workspace:^
         version: link:../raft-core
     devDependencies:
+      '@coracle/test-transport':
+        specifier: workspace:*
+        version: link:../test-transport
       '@coracle/tooling-test-support':
         specifier: workspace:*
         version: link:../../tooling/test-support

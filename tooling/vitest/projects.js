@@ -18,6 +18,8 @@ const NEEDS_OWN_PROCESS = [
   /\bvi\.useFakeTimers\((?!\{ toFake: \['Date'\])/,
   // Some warnings are emitted only once per process, and others could come from an earlier file.
   /'emitWarning'|\.on\('warning'/,
+  // The shared TLS tests of the transports expect such a warning.
+  /\btestTls\(/,
 ]
 /**
  * Trades memory for less garbage collection. The collector's helper threads only add work, because

@@ -1,7 +1,8 @@
 /** Quick versions of the delivery tests in conformance.long.test.ts. */
+import { beat } from '@coracle/test-transport'
 import { until } from '@coracle/tooling-test-support'
 import { expect, test } from 'vitest'
-import { beat, startNode } from './nodes.ts'
+import { startNode } from './nodes.ts'
 
 test('delivers a burst of messages intact and in order', async () => {
   const [a, b] = await Promise.all([startNode('a'), startNode('b')])

@@ -1,5 +1,6 @@
 /** Tests what the transport assumes about grpc-js, so that an upgrade cannot change it unnoticed. */
 import { bootstrapMembership } from '@coracle/raft-core'
+import { vacantAddress } from '@coracle/test-transport'
 import { until } from '@coracle/tooling-test-support'
 import { subscribe, unsubscribe } from 'node:diagnostics_channel'
 import { once } from 'node:events'
@@ -11,7 +12,7 @@ import { welcomeMetadata } from '../src/handshake.ts'
 import { MessageStream } from '../src/message-stream.ts'
 import { resolveOptions } from '../src/options.ts'
 import { sendSnapshot } from '../src/snapshot-sender.ts'
-import { startNode, vacantAddress } from './nodes.ts'
+import { startNode } from './nodes.ts'
 
 const OPTIONS = resolveOptions({ id: 'a', cluster: 'test', listen: { host: '127.0.0.1', port: 0 } })
 const GRPC = { ':status': 200, 'content-type': 'application/grpc' }

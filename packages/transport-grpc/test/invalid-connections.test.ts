@@ -1,5 +1,6 @@
 import type { OpenSnapshot } from '@coracle/raft-core'
 import { encodeMessage } from '@coracle/raft-core/codec'
+import { refusals, expectReachable } from '@coracle/test-transport'
 import { startSlowProxy, until } from '@coracle/tooling-test-support'
 import {
   Client,
@@ -19,7 +20,7 @@ import { describe, expect, onTestFinished, test, vi } from 'vitest'
 import { FRAME_HEADER_BYTES, encodeFrame } from '../src/frame.ts'
 import { welcomeMetadata } from '../src/handshake.ts'
 import { type Bytes, MESSAGES, SERVICE } from '../src/service.ts'
-import { call, framed, hello, refusals, startNode, expectReachable } from './nodes.ts'
+import { call, framed, hello, startNode } from './nodes.ts'
 
 const PURPOSES = ['messages', 'snapshot'] as const
 const meta = {
@@ -57,7 +58,7 @@ describe.each(PURPOSES)('invalid %s calls', (purpose) => {
     expect(code).toBe(status.FAILED_PRECONDITION)
     expect(details).toContain(why)
     expect(refusals(node)).toEqual([details])
-    await expectReachable(node)
+    await expectReachable(node, startNode)
   })
 })
 
@@ -108,14 +109,14 @@ describe('sharing a port between gRPC and HTTP', () => {
     expect(await answer.text()).toBe('you want /members')
     const { code } = await call(node, 'messages', new Metadata())
     expect(code).toBe(status.FAILED_PRECONDITION)
-    await expectReachable(node)
+    await expectReachable(node, startNode)
   })
 
   test('closes a connection that sends no data within the handshake timeout', async () => {
     const node = await startNode('b', { handshakeTimeoutMs: 50, onHttp: () => {} })
     const socket = connect(node.port, '127.0.0.1')
     await new Promise((resolve) => socket.once('close', resolve))
-    await expectReachable(node)
+    await expectReachable(node, startNode)
   })
 })
 
@@ -129,7 +130,7 @@ test('evicts idle and half-open connections to admit a peer at the connection li
   )
   for (const socket of sockets.slice(2)) socket.write('POST /forward HTTP/1.1\r\nContent-Le')
   await until(() => taken === 2)
-  await expectReachable(node)
+  await expectReachable(node, startNode)
   await turnedOut
   expect(refusals(node)).toEqual([expect.stringContaining('not completed its handshake')])
 })
@@ -163,7 +164,7 @@ describe('malformed input', () => {
         await closed
       }),
     )
-    await expectReachable(node)
+    await expectReachable(node, startNode)
   })
 
   test.each(PURPOSES)(
@@ -181,7 +182,7 @@ describe('malformed input', () => {
       const expected = purpose === 'messages' ? status.INVALID_ARGUMENT : status.ABORTED
       expect(new Set(ended.map(({ code }) => code))).toEqual(new Set([expected]))
       expect(refusals(node)).toHaveLength(80)
-      await expectReachable(node)
+      await expectReachable(node, startNode)
     },
   )
 

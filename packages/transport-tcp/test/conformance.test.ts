@@ -1,11 +1,11 @@
 import { networkTransportConformance } from '@coracle/raft-core/conformance'
+import { vacantAddress, vacantPath } from '@coracle/test-transport'
 import { certify } from '@coracle/tooling-test-support/certificates'
 import { startSlowProxy } from '@coracle/tooling-test-support'
 import { existsSync } from 'node:fs'
 import { captureWarnings } from '@coracle/tooling-test-support/warnings'
 import { beforeAll, test } from 'vitest'
 import { tcpTransport } from '../src/index.ts'
-import { vacantAddress, vacantPath } from './nodes.ts'
 
 /** These tests only wait for real keepalive timeouts, so they can wait at the same time. */
 const WAITING = /keepalive timeout|maxConnections is low|connection (stalls|stops delivering)/

@@ -1,4 +1,5 @@
 import { encodeMessage } from '@coracle/raft-core/codec'
+import { refusals, expectReachable } from '@coracle/test-transport'
 import { until } from '@coracle/tooling-test-support'
 import * as fc from 'fast-check'
 import { createServer as createHttpServer } from 'node:http'
@@ -8,7 +9,7 @@ import { describe, expect, onTestFinished, test } from 'vitest'
 import { KEEPALIVE, MAGIC } from '../src/frame.ts'
 import { encodeWelcome } from '../src/handshake.ts'
 import { CHUNK, encodeEnd, encodeStart } from '../src/snapshot-frames.ts'
-import { call, framed, hello, refusals, startNode, expectReachable } from './nodes.ts'
+import { call, framed, hello, startNode } from './nodes.ts'
 
 const text = (words: string): Uint8Array => new TextEncoder().encode(words)
 
@@ -63,14 +64,14 @@ describe('inbound connection validation', () => {
     socket.resume()
     await closed
     expect(node.received).toEqual([])
-    await expectReachable(node)
+    await expectReachable(node, startNode)
   })
 
   test('closes a connection that sends no data within the handshake timeout', async () => {
     const node = await startNode('b', { handshakeTimeoutMs: 50 })
     await call(node.port).closed
     expect(refusals(node)).toEqual(['handshake timeout'])
-    await expectReachable(node)
+    await expectReachable(node, startNode)
   })
 
   test('HTTP/1 connections are passed to onHttp with no data consumed', async () => {
@@ -89,14 +90,14 @@ describe('inbound connection validation', () => {
     socket.end()
     socket.resume()
     await closed
-    await expectReachable(node)
+    await expectReachable(node, startNode)
   })
 
   test('enforces the handshake timeout when onHttp is set', async () => {
     const node = await startNode('b', { handshakeTimeoutMs: 50, onHttp: () => {} })
     await call(node.port).closed
     expect(refusals(node)).toEqual(['handshake timeout'])
-    await expectReachable(node)
+    await expectReachable(node, startNode)
   })
 
   test('enforces maxConnections', async () => {
@@ -115,7 +116,7 @@ describe('inbound connection validation', () => {
     const half = [call(node.port), call(node.port)]
     for (const { socket } of half) socket.write(text('POST /forward HTTP/1.1\r\nContent-Le'))
     await until(() => taken.length === 2)
-    await expectReachable(node)
+    await expectReachable(node, startNode)
     await silent[0]?.closed
     expect(refusals(node)).toEqual([expect.stringContaining('not completed its handshake')])
     expect(half.some(({ socket }) => socket.destroyed)).toBe(false)
@@ -213,7 +214,7 @@ describe('malformed input', () => {
     })
     await Promise.all(callers)
     expect(refusals(node)).toHaveLength(CALLERS)
-    await expectReachable(node)
+    await expectReachable(node, startNode)
   })
 
   test.each(['messages', 'snapshot'] as const)(
@@ -229,7 +230,7 @@ describe('malformed input', () => {
         return caller.closed
       })
       await Promise.all(callers)
-      await expectReachable(node)
+      await expectReachable(node, startNode)
     },
   )
 
@@ -244,7 +245,7 @@ describe('malformed input', () => {
       return caller.closed
     })
     await Promise.all(callers)
-    await expectReachable(node)
+    await expectReachable(node, startNode)
   })
 
   test.each([

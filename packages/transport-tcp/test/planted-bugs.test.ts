@@ -6,11 +6,11 @@ import {
   wrapTransport,
 } from '@coracle/raft-core'
 import { networkTransportConformance } from '@coracle/raft-core/conformance'
+import { vacantAddress, vacantPath } from '@coracle/test-transport'
 import { certify } from '@coracle/tooling-test-support/certificates'
 import { existsSync } from 'node:fs'
 import { expect, test } from 'vitest'
 import { type TcpTransport, tcpTransport } from '../src/index.ts'
-import { vacantAddress, vacantPath } from './nodes.ts'
 
 type Overrides = (inner: TcpTransport) => Partial<TcpTransport>
 

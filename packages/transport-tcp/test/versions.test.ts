@@ -1,9 +1,10 @@
 import type { Message } from '@coracle/raft-core'
 import { encodeMessage, MESSAGE_VERSION } from '@coracle/raft-core/codec'
+import { refusals } from '@coracle/test-transport'
 import { until } from '@coracle/tooling-test-support'
 import { describe, expect, test } from 'vitest'
 import { MAX_VERSION } from '../src/handshake.ts'
-import { call, framed, hello, refusals, startNode } from './nodes.ts'
+import { call, framed, hello, startNode } from './nodes.ts'
 
 const LATER = MAX_VERSION + 1
 

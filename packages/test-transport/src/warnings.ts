@@ -1,0 +1,48 @@
+import { until } from '@coracle/tooling-test-support'
+import { certify } from '@coracle/tooling-test-support/certificates'
+import { captureWarnings } from '@coracle/tooling-test-support/warnings'
+import { expect, test } from 'vitest'
+import type { StartNode } from './nodes.ts'
+
+const own = certify('own', '127.0.0.1')
+const other = certify('other', '127.0.0.1')
+const tls = { ...own, ca: own.cert }
+
+/** In each case, node a calls node b. */
+const CONNECTION_MISTAKES: readonly (readonly [
+  name: string,
+  a: object,
+  b: object,
+  warning: RegExp,
+])[] = [
+  ['another cluster name', { cluster: 'typo' }, {}, /a cannot connect.*typo/],
+  ['an untrusted peer', { tls }, { tls: { ...tls, ...other } }, /a cannot connect.*certificate/],
+  ['an untrusted caller', { tls: { ...tls, ...other } }, { tls }, /b keeps rejecting.*CERT/],
+  ['a caller without TLS', {}, { tls }, /b keeps rejecting.*SSL/],
+  [
+    'a caller that checkCaller rejects',
+    { tls },
+    { tls: { ...tls, checkCaller: () => false } },
+    /b keeps rejecting.*checkCaller/,
+  ],
+]
+
+/** Options for a transport that has no trace, and retries without delay. */
+const UNTRACED: object = { trace: undefined, minReconnectMs: 1, maxReconnectMs: 1 }
+
+export function testWarnings(startNode: StartNode): void {
+  test.each(CONNECTION_MISTAKES)('warns about %s', async (_, ofA, ofB, pattern) => {
+    using warnings = captureWarnings(/^node [ab] /)
+    const a = await startNode('a', { ...UNTRACED, ...ofA })
+    const { address } = await startNode('b', { ...UNTRACED, ...ofB })
+    a.transport.setPeers([{ id: 'b', address }])
+    await until(() => warnings.messages.length > 0)
+    expect(warnings.messages).toEqual([expect.stringMatching(pattern)])
+  })
+
+  test('the error for a port that is in use has its code', async () => {
+    const { address } = await startNode('a')
+    const listen = { host: '127.0.0.1', port: Number(address.split(':')[1]) }
+    await expect(startNode('b', { listen })).rejects.toMatchObject({ code: 'EADDRINUSE' })
+  })
+}

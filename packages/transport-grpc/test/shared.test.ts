@@ -1,0 +1,16 @@
+import {
+  testIpv6,
+  testProxies,
+  testTls,
+  testUndefinedOptions,
+  testWarnings,
+} from '@coracle/test-transport'
+import { resolveOptions } from '../src/options.ts'
+import { startNode } from './nodes.ts'
+
+testIpv6(startNode)
+// On Windows, `destroy` causes a reset, which could also mean that the certificate was rejected.
+testProxies(startNode, 'end')
+testTls(startNode, 'address.invalid')
+testUndefinedOptions(startNode, resolveOptions)
+testWarnings(startNode)

@@ -1,0 +1,15 @@
+import {
+  testIpv6,
+  testProxies,
+  testTls,
+  testUndefinedOptions,
+  testWarnings,
+} from '@coracle/test-transport'
+import { resolveOptions } from '../src/options.ts'
+import { startNode } from './nodes.ts'
+
+testIpv6(startNode)
+testProxies(startNode, 'destroy')
+testTls(startNode, false)
+testUndefinedOptions(startNode, resolveOptions)
+testWarnings(startNode)
