@@ -902,25 +902,25 @@ importers:
   packages/backup:
     dependencies:
       '@coracle/coordination':
-        specifier: workspace:^
+        specifier: workspace:~
         version: link:../coordination
       '@coracle/etcd-api':
-        specifier: workspace:^
+        specifier: workspace:~
         version: link:../etcd-api
       '@coracle/etcd-client':
-        specifier: workspace:^
+        specifier: workspace:~
         version: link:../etcd-client
       '@coracle/etcd-protocol':
-        specifier: workspace:^
+        specifier: workspace:~
         version: link:../etcd-protocol
       '@coracle/kv-state-machine':
-        specifier: workspace:^
+        specifier: workspace:~
         version: link:../kv-state-machine
       '@coracle/raft-core':
-        specifier: workspace:^
+        specifier: workspace:~
         version: link:../raft-core
       '@coracle/storage-file':
-        specifier: workspace:^
+        specifier: workspace:~
         version: link:../storage-file
       p-map:
         specifier: 'catalog:'
@@ -945,13 +945,13 @@ importers:
   packages/cluster:
     dependencies:
       '@coracle/raft-core':
-        specifier: workspace:^
+        specifier: workspace:~
         version: link:../raft-core
       '@coracle/storage-file':
-        specifier: workspace:^
+        specifier: workspace:~
         version: link:../storage-file
       '@coracle/transport-tcp':
-        specifier: workspace:^
+        specifier: workspace:~
         version: link:../transport-tcp
       '@peculiar/asn1-schema':
         specifier: 'catalog:'
@@ -988,7 +988,7 @@ importers:
   packages/coordination:
     dependencies:
       '@coracle/etcd-client':
-        specifier: workspace:^
+        specifier: workspace:~
         version: link:../etcd-client
       croner:
         specifier: 'catalog:'
@@ -1031,25 +1031,25 @@ importers:
   packages/embedded:
     dependencies:
       '@coracle/backup':
-        specifier: workspace:^
+        specifier: workspace:~
         version: link:../backup
       '@coracle/cluster':
-        specifier: workspace:^
+        specifier: workspace:~
         version: link:../cluster
       '@coracle/etcd-api':
-        specifier: workspace:^
+        specifier: workspace:~
         version: link:../etcd-api
       '@coracle/etcd-protocol':
-        specifier: workspace:^
+        specifier: workspace:~
         version: link:../etcd-protocol
       '@coracle/kv-state-machine':
-        specifier: workspace:^
+        specifier: workspace:~
         version: link:../kv-state-machine
       '@coracle/raft-core':
-        specifier: workspace:^
+        specifier: workspace:~
         version: link:../raft-core
       '@coracle/storage-file':
-        specifier: workspace:^
+        specifier: workspace:~
         version: link:../storage-file
     devDependencies:
       '@coracle/etcd-client':
@@ -1065,28 +1065,28 @@ importers:
   packages/etcd-api:
     dependencies:
       '@coracle/bolt-file':
-        specifier: workspace:^
+        specifier: workspace:~
         version: link:../bolt-file
       '@coracle/etcd-client':
-        specifier: workspace:^
+        specifier: workspace:~
         version: link:../etcd-client
       '@coracle/etcd-protocol':
-        specifier: workspace:^
+        specifier: workspace:~
         version: link:../etcd-protocol
       '@coracle/grpc-server':
-        specifier: workspace:^
+        specifier: workspace:~
         version: link:../grpc-server
       '@coracle/kv-state-machine':
-        specifier: workspace:^
+        specifier: workspace:~
         version: link:../kv-state-machine
       '@coracle/raft-core':
-        specifier: workspace:^
+        specifier: workspace:~
         version: link:../raft-core
       '@coracle/storage-memory':
-        specifier: workspace:^
+        specifier: workspace:~
         version: link:../storage-memory
       '@coracle/transport-memory':
-        specifier: workspace:^
+        specifier: workspace:~
         version: link:../transport-memory
       bcryptjs:
         specifier: 'catalog:'
@@ -1123,7 +1123,7 @@ importers:
   packages/etcd-client:
     dependencies:
       '@coracle/etcd-protocol':
-        specifier: workspace:^
+        specifier: workspace:~
         version: link:../etcd-protocol
     devDependencies:
       '@coracle/tooling-test-support':
@@ -1146,7 +1146,7 @@ importers:
   packages/grpc-server:
     dependencies:
       '@coracle/raft-core':
-        specifier: workspace:^
+        specifier: workspace:~
         version: link:../raft-core
     devDependencies:
       '@coracle/tooling-test-support':
@@ -1159,7 +1159,7 @@ importers:
   packages/kv-state-machine:
     dependencies:
       '@coracle/raft-core':
-        specifier: workspace:^
+        specifier: workspace:~
         version: link:../raft-core
     devDependencies:
       '@coracle/storage-memory':
@@ -1186,10 +1186,10 @@ importers:
   packages/replica:
     dependencies:
       '@coracle/cluster':
-        specifier: workspace:^
+        specifier: workspace:~
         version: link:../cluster
       '@coracle/raft-core':
-        specifier: workspace:^
+        specifier: workspace:~
         version: link:../raft-core
       cborg:
         specifier: 'catalog:'
@@ -1226,10 +1226,10 @@ importers:
   packages/simulator:
     dependencies:
       '@coracle/linearizability':
-        specifier: workspace:^
+        specifier: workspace:~
         version: link:../linearizability
       '@coracle/raft-core':
-        specifier: workspace:^
+        specifier: workspace:~
         version: link:../raft-core
     devDependencies:
       '@coracle/storage-memory':
@@ -1248,7 +1248,7 @@ importers:
   packages/storage-file:
     dependencies:
       '@coracle/raft-core':
-        specifier: workspace:^
+        specifier: workspace:~
         version: link:../raft-core
     devDependencies:
       '@coracle/tooling-test-support':
@@ -1258,7 +1258,7 @@ importers:
   packages/storage-level:
     dependencies:
       '@coracle/raft-core':
-        specifier: workspace:^
+        specifier: workspace:~
         version: link:../raft-core
       classic-level:
         specifier: 'catalog:'
@@ -1286,7 +1286,7 @@ importers:
   packages/storage-memory:
     dependencies:
       '@coracle/raft-core':
-        specifier: workspace:^
+        specifier: workspace:~
         version: link:../raft-core
     devDependencies:
       '@coracle/tooling-test-support':
@@ -1296,13 +1296,13 @@ importers:
   packages/tables:
     dependencies:
       '@coracle/coordination':
-        specifier: workspace:^
+        specifier: workspace:~
         version: link:../coordination
       '@coracle/etcd-client':
-        specifier: workspace:^
+        specifier: workspace:~
         version: link:../etcd-client
       '@coracle/etcd-protocol':
-        specifier: workspace:^
+        specifier: workspace:~
         version: link:../etcd-protocol
     devDependencies:
       '@coracle/backup':
@@ -1381,7 +1381,7 @@ importers:
   packages/transport-grpc:
     dependencies:
       '@coracle/raft-core':
-        specifier: workspace:^
+        specifier: workspace:~
         version: link:../raft-core
       '@grpc/grpc-js':
         specifier: 'catalog:'
@@ -1403,7 +1403,7 @@ importers:
   packages/transport-memory:
     dependencies:
       '@coracle/raft-core':
-        specifier: workspace:^
+        specifier: workspace:~
         version: link:../raft-core
     devDependencies:
       '@coracle/tooling-test-support':
@@ -1413,7 +1413,7 @@ importers:
   packages/transport-tcp:
     dependencies:
       '@coracle/raft-core':
-        specifier: workspace:^
+        specifier: workspace:~
         version: link:../raft-core
     devDependencies:
       '@coracle/test-transport':

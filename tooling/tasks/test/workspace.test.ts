@@ -12,6 +12,7 @@ interface Manifest {
   readonly exports?: Readonly<Record<string, Readonly<Record<string, string>>>>
   readonly dependencies: Readonly<Record<string, string>>
   readonly optionalDependencies: Readonly<Record<string, string>>
+  readonly peerDependencies?: Readonly<Record<string, string>>
   readonly devDependencies: Readonly<Record<string, string>>
 }
 
@@ -67,6 +68,21 @@ test('every library declares its licence, Node version and publishing metadata',
       engines: { node: '>=20.19' },
     })
   }
+})
+
+// The packages use each other's internal exports, which can change in a minor release.
+test('published packages accept only patch releases of each other', () => {
+  const wrong = [
+    ...published.map((folder) => `${folder}/package.json`),
+    'tooling/tasks/generator/templates/library/package.json.template',
+  ].flatMap((file) => {
+    const { dependencies, optionalDependencies, peerDependencies } = read(file) as Manifest
+    return [dependencies, optionalDependencies, peerDependencies]
+      .flatMap((ranges) => Object.entries(ranges ?? {}))
+      .filter(([name, range]) => name.startsWith('@coracle/') && range !== 'workspace:~')
+      .map(([name]) => `${file}: ${name} must be workspace:~`)
+  })
+  expect(wrong).toEqual([])
 })
 
 test('deprecated APIs are declared in deprecated.ts, unless they are properties, methods or overloads', () => {
