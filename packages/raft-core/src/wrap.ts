@@ -61,6 +61,7 @@ export function wrapTransport(
     maxMessageBytes: true,
     reportsPeerStatus: true,
     raftGroup: true,
+    isRunningAt: true,
     start: true,
     setPeers: true,
     send: true,

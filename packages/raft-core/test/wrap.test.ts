@@ -35,7 +35,7 @@ describe.for<[unknown, readonly PropertyKey[], readonly string[]]>([
   ],
   [
     wrapTransport,
-    ['send', 'start', 'setPeers', 'sendSnapshot', 'address', 'renewTls', DISPOSE],
+    ['send', 'start', 'setPeers', 'sendSnapshot', 'isRunningAt', 'address', 'renewTls', DISPOSE],
     ['nodeId', 'maxMessageBytes', 'reportsPeerStatus'],
   ],
   [

@@ -89,3 +89,24 @@ export class MessageStream {
     this.#client.close()
   }
 }
+
+/** Performs a handshake with this node's own id, which a duplicate of the node rejects as such. */
+export async function callSelf(
+  options: Resolved,
+  address: string,
+  signal: AbortSignal,
+): Promise<void> {
+  signal.throwIfAborted()
+  let stream: MessageStream | undefined
+  await new Promise((onEstablished, reject) => {
+    const onEnded = (why: string): void => reject(new Error(why))
+    signal.addEventListener('abort', () => onEnded('the probe was aborted'), { once: true })
+    stream = new MessageStream(options, {
+      peer: options.id,
+      address,
+      isBulk: false,
+      onEstablished,
+      onEnded,
+    })
+  }).finally(() => stream?.close())
+}

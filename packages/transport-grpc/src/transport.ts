@@ -4,6 +4,7 @@ import { type NetworkTransport, outboundTls, peerTransport } from '@coracle/raft
 import { createSecureContext } from 'node:tls'
 import { Inbound } from './inbound.ts'
 import { Link } from './link.ts'
+import { callSelf } from './message-stream.ts'
 import { type GrpcTransportOptions, resolveOptions, type TlsMaterial } from './options.ts'
 import { sendSnapshot } from './snapshot-sender.ts'
 
@@ -21,6 +22,7 @@ export function grpcTransport(
     createInbound: (observers) => new Inbound(resolved, observers),
     createLink: ({ id, address }, reports) => new Link(id, address, resolved, reports),
     sendSnapshot: (transfer) => sendSnapshot(resolved, transfer),
+    callSelf: (address, signal) => callSelf(resolved, address, signal),
     checkTls: (tls) => createSecureContext(outboundTls(tls)),
   })
 }

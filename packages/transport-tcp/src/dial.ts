@@ -47,6 +47,20 @@ export async function dial(
   }
 }
 
+/** Performs a handshake with this node's own id, which a duplicate of the node rejects as such. */
+export async function callSelf(
+  options: Resolved,
+  address: string,
+  signal: AbortSignal,
+): Promise<void> {
+  const { connection } = await dial(
+    options,
+    { peer: options.id, address, purpose: 'messages' },
+    signal,
+  )
+  connection.destroy(new Error('the probe is complete'))
+}
+
 function openSocket(options: Resolved, address: string): Socket {
   const { secure, ...where } = placeToCall(address, options)
   const tls = secure ? options.tls : null

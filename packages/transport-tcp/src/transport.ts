@@ -2,6 +2,7 @@
 import type { AllowUndefined, Closable } from '@coracle/raft-core'
 import { type NetworkTransport, outboundTls, peerTransport } from '@coracle/raft-core/transport'
 import { createSecureContext } from 'node:tls'
+import { callSelf } from './dial.ts'
 import { Inbound } from './inbound.ts'
 import { Link } from './link.ts'
 import { resolveOptions, type TcpTransportOptions, type TlsMaterial } from './options.ts'
@@ -21,6 +22,7 @@ export function tcpTransport(
     createInbound: (observers) => new Inbound(resolved, observers),
     createLink: ({ id, address }, reports) => new Link(id, address, resolved, reports),
     sendSnapshot: (transfer) => sendSnapshot(resolved, transfer),
+    callSelf: (address, signal) => callSelf(resolved, address, signal),
     checkTls: (tls) => createSecureContext(outboundTls(tls)),
   })
 }

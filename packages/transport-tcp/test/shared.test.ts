@@ -1,13 +1,16 @@
 import {
+  testDuplicates,
   testIpv6,
   testProxies,
   testTls,
   testUndefinedOptions,
   testWarnings,
 } from '@coracle/test-transport'
+import { tcpTransport } from '../src/index.ts'
 import { resolveOptions } from '../src/options.ts'
 import { startNode } from './nodes.ts'
 
+testDuplicates(tcpTransport)
 testIpv6(startNode)
 testProxies(startNode, 'destroy')
 testTls(startNode, false)

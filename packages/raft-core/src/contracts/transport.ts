@@ -36,6 +36,14 @@ export interface Transport extends AsyncDisposable {
   readonly raftGroup?: GroupContext
 
   /**
+   * Resolves with true if another transport with this node's id and cluster name listens at `address`.
+   * A node passes its stored address before it calls `start`, and does not start if the result is true,
+   * because its data is then a copy. Must not disturb the other transport's connections. Resolves with
+   * false if there is no response within a few seconds, or if this transport has been started.
+   */
+  isRunningAt?(address: string): Promise<boolean>
+
+  /**
    * Starts listening and delivers incoming messages to `handlers`. Resolves when peers can reach
    * this node. Rejects if listening fails, for example because the address is in use. The transport
    * must also reject a second call, and a call after disposal.

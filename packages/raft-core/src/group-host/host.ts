@@ -1,7 +1,8 @@
-import type { GroupCatalog, GroupDisk } from '../contracts/group-catalog.ts'
+import type { CatalogEntry, GroupCatalog, GroupDisk } from '../contracts/group-catalog.ts'
 import { RaftError } from '../errors.ts'
 import { MetricRecorder } from '../node/metrics/recorder.ts'
 import type { SharedBudgets } from '../node/proposals/shared-budget.ts'
+import { checkNotCopy } from '../node/startup/copy-check.ts'
 import type { SharedState } from '../shared-transport/group-transport.ts'
 import { share, type SharedTransport } from '../shared-transport/shared-transport.ts'
 import type { NodeId, Peer } from '../types.ts'
@@ -15,6 +16,7 @@ import type { GroupHostOptions, HostedGroup } from './contract.ts'
 import { type Calls, Requests } from './peers/requests.ts'
 import { checkProcess, RollbackCheck, rollbackError } from './peers/rollback-check.ts'
 import { Replicas } from './replicas/replicas.ts'
+import { findAddress } from './replicas/stored-records.ts'
 import { Unloading } from './replicas/unloading.ts'
 
 /** The interval at which the host looks for replicas without a leader, and saves its peers' write counts. */
@@ -69,7 +71,6 @@ export class Host<Group extends HostedGroup> implements HostContext<Group> {
   constructor(options: GroupHostOptions<Group>, { warn, peers, catalog, stored, owner }: Setup) {
     const { network, state, budgets } = share(options.transport, options, this.#listener(), warn)
     const { id, environment } = state
-    state.links.restrictTo(peers)
     this.#peers = peers
     this.#self = findProcess(peers, id)
     checkProcess(id, owner)
@@ -87,7 +88,6 @@ export class Host<Group extends HostedGroup> implements HostContext<Group> {
       allowRollback: options.allowRollback ?? false,
       mayUnload: (options.unloadAfterMs ?? options.maxLoadedGroups) !== undefined,
     })
-    state.links.formerAddress = this.#rollbacks.formerAddress ??= this.#self.address
     this.unloadEpoch = this.#rollbacks.unloadEpoch
     this.#requests = new Requests(state, this.#calls(), (name, error) => this.#onError(name, error))
     this.replicas = new Replicas(this, this.#requests, stored.groups)
@@ -98,10 +98,13 @@ export class Host<Group extends HostedGroup> implements HostContext<Group> {
     this.#stopChecks = environment.every(CHECK_MS, () => this.#check())
   }
 
-  async start(): Promise<void> {
+  async start(groups: readonly CatalogEntry[]): Promise<void> {
     const rollbacks = this.#rollbacks
     try {
       if (rollbacks.rollback !== undefined) throw rollbackError(this.id, rollbacks.rollback)
+      const address = rollbacks.formerAddress ?? (await findAddress(this.disk, groups))
+      await checkNotCopy(this.options.transport, this.id, address)
+      rollbacks.formerAddress = this.#peers.length > 1 ? this.#self.address : undefined
       if (rollbacks.isOldCopy)
         this.warn(this.options.allowRollback === true ? REBUILDS_ALWAYS : REBUILDS)
       // The label must not be stored before every replica is known as an old copy.
@@ -125,7 +128,6 @@ export class Host<Group extends HostedGroup> implements HostContext<Group> {
   setPeers(peers: readonly Peer[]): void {
     this.#peers = peers
     this.#self = peers.find(({ id }) => id === this.id) ?? this.#self
-    this.shared.links.restrictTo([this.#self, ...peers])
     if (!this.signal.aborted) this.network.setPeers(peers)
   }
 
@@ -219,18 +221,11 @@ export class Host<Group extends HostedGroup> implements HostContext<Group> {
     if (!this.#isStarted) return
     if (this.isRestoring && this.awaitedPeers().length === 0) this.#rollbacks.endRestore()
     for (const each of [this.#maintenance, this.positions, this.unloading]) each.check()
-    this.#noteFormerAddress()
     if (this.#rollbacks.isChanged)
       this.#saving ??= this.#rollbacks.save().then(
         () => (this.#saving = null),
         (error: Error) => this.#stop(error),
       )
-  }
-
-  #noteFormerAddress(): void {
-    const { formerAddress } = this.shared.links
-    this.#rollbacks.isChanged ||= formerAddress !== this.#rollbacks.formerAddress
-    this.#rollbacks.formerAddress = formerAddress
   }
 
   #onError(name: string, error: unknown): void {
@@ -265,7 +260,6 @@ export class Host<Group extends HostedGroup> implements HostContext<Group> {
     this.#requests.close()
     await Promise.all([...disconnecting, replicas.close({ isOrderly: cause === null })])
     await attempt(network.close())
-    this.#noteFormerAddress()
     if (this.#isPrepared && this.#rollbacks.isChanged) await attempt(this.#rollbacks.save())
     await this.#saving
     this.#reportStop(cause ?? failures[0] ?? null)

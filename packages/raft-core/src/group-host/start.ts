@@ -10,8 +10,8 @@ import { findOwner } from './replicas/stored-records.ts'
  * Starts the host of a process. Resolves once it accepts connections. The groups in its directory start
  * in the background, at a limited rate, and earlier if they are requested.
  *
- * Rejects with `WRONG_STORAGE` if the directory is known to be an old copy, with a `StorageError` if it
- * cannot be opened, and if the transport fails to start.
+ * Rejects with `WRONG_STORAGE` if the directory is known to be an old copy, or a copy of a running
+ * host, with a `StorageError` if it cannot be opened, and if the transport fails to start.
  *
  * @example
  * await using disk = sharedLevelStorage({ location: 'data' })
@@ -33,6 +33,6 @@ export async function startGroupHost<Group extends HostedGroup>(
   const stored = await catalog.load()
   const owner = stored.record === null ? await findOwner(disk, stored.groups) : undefined
   const host = new Host(options, { warn, peers, catalog, stored, owner })
-  await host.start()
+  await host.start(stored.groups)
   return methodsOf(host)
 }

@@ -47,7 +47,6 @@ import { Snapshots } from './snapshots/snapshots.ts'
 import type { SnapshotInterval, StateAdapter, StateSnapshots } from './snapshots/state-snapshots.ts'
 import { type NodeStatus, statusOf, stoppedStatus } from './status.ts'
 import { Ticker } from './scheduling/ticker.ts'
-import type { Relocated } from './members/relocation.ts'
 import { Scheduler } from './scheduling/scheduler.ts'
 import type { SharedBudgets } from './proposals/shared-budget.ts'
 import { Watchers } from './watchers.ts'
@@ -247,11 +246,8 @@ export class RunLoop<Result> {
     return false
   }
 
-  /**
-   * `configured` lists the addresses to try if the stored addresses do not work. `relocate` is called
-   * once the transport listens.
-   */
-  async start(configured: readonly Peer[], relocate: () => Relocated): Promise<void> {
+  /** `configured` lists the addresses to try if the stored addresses do not work. */
+  async start(configured: readonly Peer[]): Promise<void> {
     await this.#transport.start({
       acceptsReordering: true,
       onMessage: (message) => {
@@ -268,7 +264,7 @@ export class RunLoop<Result> {
       onDown: (peer) => this.#inbox.noteDown(peer),
       onUp: (peer) => this.#inbox.noteUp(peer),
     })
-    this.#addresses.start(this.#raft.membership.peers, configured, relocate())
+    this.#addresses.start(this.#raft.membership.peers, configured)
     if (this.#transport.reportsPeerStatus === true) this.#raft.awaitInitialMembers()
     this.#raft.probeInitialMembers()
     this.#ticker.start()

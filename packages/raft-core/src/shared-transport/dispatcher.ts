@@ -177,7 +177,6 @@ export class Dispatcher implements TransportHandlers {
     if (kind === Kind.message) {
       const message = decodeOwned(body, ends)
       if (message === null || message.type === 'install-snapshot') return
-      if (link && 'address' in message) this.#shared.links.noteAdvertised(link, message.address)
       if (!receiver.admits(message)) return this.#reportStopped(packet, process, message)
       receiver.pausing?.noteMessage(message)
       handlers.onMessage(message)

@@ -87,6 +87,10 @@ export class GroupTransport implements Transport, Closable {
     return this.#handlers
   }
 
+  async isRunningAt(address: string): Promise<boolean> {
+    return (await this.#shared.transport.isRunningAt?.(address)) ?? false
+  }
+
   async start(handlers: TransportHandlers): Promise<void> {
     const { signal } = this.#closed
     signal.throwIfAborted()

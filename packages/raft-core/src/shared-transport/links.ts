@@ -61,8 +61,6 @@ export interface Link {
   /** The listings by address. */
   readonly listings: Map<string, { count: number; trusted: number }>
   address: string
-  /** The address that the process has last advertised in a message of its own. */
-  advertised: string | null
   /** When `address` first failed since it was chosen or last connected. */
   failingSinceMs: number | null
   readonly monitor: PeerMonitor
@@ -101,12 +99,8 @@ export function checkPaused({ routes }: Link): void {
  */
 export class Links {
   readonly budget: BacklogBudget
-  /** An earlier address of this process. If it differs from the present one, the data may be a copy. */
-  formerAddress: string | undefined
   readonly #parts: Dependencies
   readonly #links = new Map<NodeId, Link>()
-  /** The addresses of `restrictTo`, by process. */
-  #allowed: ReadonlyMap<NodeId, string> | null = null
   #isChanged = false
 
   constructor(parts: Dependencies) {
@@ -133,10 +127,6 @@ export class Links {
     const listing = link.listings.get(address) ?? { count: 0, trusted: 0 }
     link.listings.set(address, listing)
     listing.count += 1
-    if (id === this.#parts.ownId && !this.#hasMoved && address !== this.formerAddress) {
-      this.formerAddress = address
-      this.#isChanged = true
-    }
     if (isTrusted && ++listing.trusted === 1) this.#isChanged = true
     // An address that a stranger has announced must not keep out the one from a membership.
     if (isTrusted && link.listings.get(link.address)?.trusted === 0) this.#use(link, address)
@@ -158,29 +148,12 @@ export class Links {
     } else if (link.address === address) this.#use(link, other)
   }
 
-  /**
-   * If this process has a new address, connects only to these addresses, and to those that processes
-   * advertise themselves. In a copied directory, the stored addresses are those of the original
-   * processes. Takes effect in `announce`.
-   */
-  restrictTo(peers: readonly Peer[]): void {
-    this.#allowed = new Map(peers.map(({ id, address }) => [id, address]))
-    this.#isChanged = true
-  }
-
-  noteAdvertised(link: Link, address: string): void {
-    if (this.#allowed === null || address === link.advertised) return
-    link.advertised = address
-    this.#isChanged = true
-    this.announce()
-  }
-
   /** Tries the next address of a peer that cannot be reached. */
   switchAddress(link: Link): void {
     const nowMs = this.#parts.environment.now()
     link.failingSinceMs ??= nowMs
-    const addresses = this.#usableAddresses(link)
-    if (addresses.length < 2 || nowMs - link.failingSinceMs < ADDRESS_MS) return
+    if (link.listings.size < 2 || nowMs - link.failingSinceMs < ADDRESS_MS) return
+    const addresses = [...link.listings.keys()]
     this.#use(link, addresses[(addresses.indexOf(link.address) + 1) % addresses.length] as string)
     this.announce()
   }
@@ -188,31 +161,13 @@ export class Links {
   /** Passes any changes to the transport. */
   announce(): void {
     if (!this.#isChanged) return
-    const links: Link[] = []
-    for (const link of this.#links.values()) {
-      const usable = this.#usableAddresses(link)
-      if (usable[0] === undefined) continue
-      if (!usable.includes(link.address)) this.#use(link, usable[0])
-      links.push(link)
-    }
     this.#isChanged = false
+    const links = [...this.#links.values()]
     const peers = links.map(({ id, address }): Peer => ({ id, address }))
     const untrusted = links.filter(({ listings, address }) => listings.get(address)?.trusted === 0)
     this.#parts.transport.setPeers(
       peers,
       untrusted.map(({ id }) => id),
-    )
-  }
-
-  get #hasMoved(): boolean {
-    const address = this.#allowed?.get(this.#parts.ownId)
-    return address !== undefined && address !== (this.formerAddress ?? address)
-  }
-
-  #usableAddresses({ id, listings, advertised }: Link): readonly string[] {
-    const allowed = this.#hasMoved ? this.#allowed : null
-    return [...listings.keys()].filter(
-      (address) => allowed === null || address === allowed.get(id) || address === advertised,
     )
   }
 
@@ -244,7 +199,6 @@ export class Links {
       routes: new Set(),
       listings: new Map(),
       address,
-      advertised: null,
       failingSinceMs: null,
       monitor,
       hasSent: false,

@@ -9,6 +9,7 @@ import type { NodeId, Peer } from '../types.ts'
 import { AbortScope } from '../waiting.ts'
 import { emitWarning } from '../warnings.ts'
 import { type Caller, type CallerHandlers, CallerVerifier } from './caller-verifier.ts'
+import { type CallSelf, DuplicateProbe } from './duplicate-probe.ts'
 import type { NetworkTransport } from './network-transport.ts'
 import type { ResolvedNetworkOptions } from './options.ts'
 import type { PeerReports, Reconnector } from './reconnector.ts'
@@ -43,6 +44,7 @@ export interface Wire<Tls extends object> {
    */
   createLink(peer: Peer, reports: PeerReports): WireLink
   sendSnapshot(transfer: SnapshotTransfer): Promise<void>
+  readonly callSelf?: CallSelf
   /** Throws if a key or a certificate is invalid. */
   checkTls(tls: Tls): void
 }
@@ -128,6 +130,7 @@ class PeerTransport<Tls extends PeerTls> implements NetworkTransport<Tls> {
   readonly #options: ResolvedNetworkOptions<Tls>
   readonly #wire: Wire<Tls>
   readonly #callers: CallerVerifier
+  readonly #duplicates: DuplicateProbe | undefined
   readonly #links = new Map<NodeId, WireLink>()
   /** Peers with a snapshot transfer in progress. */
   readonly #sending = new Set<NodeId>()
@@ -145,7 +148,10 @@ class PeerTransport<Tls extends PeerTls> implements NetworkTransport<Tls> {
     if (mistake !== null) emitWarning(mistake)
     const isConnected = (peer: NodeId): boolean =>
       this.#links.get(peer)?.reconnector.isConnected ?? false
-    this.#callers = new CallerVerifier({ options, isConnected, clock: systemEnvironment() })
+    const clock = systemEnvironment()
+    this.#callers = new CallerVerifier({ options, isConnected, clock })
+    this.#duplicates =
+      wire.callSelf && new DuplicateProbe(wire.callSelf, clock, this.#stopped.signal)
   }
 
   get nodeId(): NodeId {
@@ -154,6 +160,12 @@ class PeerTransport<Tls extends PeerTls> implements NetworkTransport<Tls> {
 
   get maxMessageBytes(): number {
     return this.#options.maxMessageBytes
+  }
+
+  async isRunningAt(address: string): Promise<boolean> {
+    if (this.#inbound !== null || this.#duplicates === undefined) return false
+    // If the transport has started in the meantime, the response may be its own.
+    return (await this.#duplicates.finds(address)) && this.#inbound === null
   }
 
   async start(handlers: TransportHandlers): Promise<void> {

@@ -122,20 +122,14 @@ describe('hosts at new addresses', () => {
   const peersOf = (ids: string, moved: string) =>
     Array.from(ids, (id) => ({ id, address: moved.includes(id) ? `new-${id}` : id }))
 
-  /** Delivers only to the right addresses, and adds every address that it is given to `tried`. */
-  function transportOf(
-    { network }: Hosts,
-    id: string,
-    moved: string,
-    tried = new Set(),
-  ): Transport {
+  /** Delivers only to the right addresses. */
+  function transportOf({ network }: Hosts, id: string, moved: string): Transport {
     const inner = network.transport(id)
     let known: readonly Peer[] = []
     return {
       ...inner,
       setPeers(peers) {
         known = peers
-        for (const { address } of peers) tried.add(address)
       },
       send(message) {
         const { address } = peersOf(message.to, moved)[0]!
@@ -145,27 +139,43 @@ describe('hosts at new addresses', () => {
     }
   }
 
-  test.each(['abc', 'ab'])('never try the stored ones, with the peers %s', async (ids) => {
+  /** Starts a at a new address, while another process with its id runs at `original`. */
+  function startCopy(hosts: Hosts, original: string) {
+    const isRunningAt = async (address: string) => address === original
+    const transport = { ...hosts.network.transport('a'), isRunningAt }
+    return hosts.start('a', { peers: peersOf('abc', 'abc'), transport })
+  }
+
+  test.each([true, false])(
+    'do not start while the original runs (process record: %s)',
+    async (hasRecord) => {
+      const hosts = await startWithRoom()
+      await hosts.stop('a')
+      if (!hasRecord) hosts.directory('a').record = null
+      const { record, writes } = hosts.directory('a')
+      await expect(startCopy(hosts, 'a')).rejects.toMatchObject({ code: 'WRONG_STORAGE' })
+      expect(hosts.directory('a')).toMatchObject({ record, writes })
+    },
+  )
+
+  test('look for the original at its latest address, which its groups may lack', async () => {
     const hosts = await startWithRoom()
     await hosts.stop('abc')
-    const [peers, tried] = [peersOf(ids, ids), new Set()]
-    // At the second start, the group already has the new addresses.
-    for (const id of ids.repeat(2)) {
-      await hosts.stop(id)
-      await hosts.start(id, { peers, transport: transportOf(hosts, id, ids, tried) })
-      await pass(5_000)
-    }
-    expect(await hosts.read('a', 'room')).toEqual(['first'])
-    expect(tried).toEqual(new Set(peers.map(({ address }) => address)))
+    await startCopy(hosts, 'nowhere')
+    await hosts.stop('a')
+    await expect(startCopy(hosts, 'new-a')).rejects.toThrow('already running at "new-a"')
   })
 
-  test('are not confused with hosts whose peers omit each other', async () => {
+  test('use the stored addresses of the hosts that their peers omit', async () => {
     const hosts = await startWithRoom()
     await hosts.stop('abc')
     for (const id of 'bc')
-      await hosts.start(id, { peers: peersOf(`a${id}`, ''), transport: transportOf(hosts, id, '') })
-    await pass(5_000)
-    expect(await hosts.read('b', 'room')).toEqual(['first'])
+      await hosts.start(id, {
+        peers: peersOf(`a${id}`, 'c'),
+        transport: transportOf(hosts, id, 'c'),
+      })
+    await pass(10_000)
+    expect(await hosts.read('c', 'room')).toEqual(['first'])
   })
 
   test.each(['abc', 'ab'])('are found by hosts with the outdated peers %s', async (ids) => {

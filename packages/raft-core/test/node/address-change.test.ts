@@ -1,4 +1,4 @@
-import { describe, expect, test, vi } from 'vitest'
+import { describe, expect, test } from 'vitest'
 import type { StartOptions } from '../../src/node/node.ts'
 import { bootstrapMembership } from '../../src/types.ts'
 import { text, timeoutNow } from '../support/messages.ts'
@@ -113,89 +113,17 @@ describe('several members that restart at other addresses', () => {
     await restartAll(world, ids, () => ({ membership: bootstrapMembership(peersOf(ids)) }))
   })
 
-  test.each<[string, (id: string) => Partial<StartOptions<string>>]>([
-    ['contacts', (id) => ({ address: `new-${id}`, contacts: peersOf(ids) })],
-    ['membership', () => ({ membership: bootstrapMembership(peersOf(ids)) })],
-  ])('a copy with only new addresses in %s never tries the original ones', async (_, options) => {
+  test('can move one at a time, with the final addresses as contacts', async () => {
     await using world = await World.of(ids)
-    for (const id of ids) await world.at(id).node.close()
-    reachAt(world, { a: 'new-a', b: 'new-b', c: 'nowhere' })
-    const setPeers = vi.spyOn(world.peers, 'set')
-    for (const id of 'abab') {
-      await world.restart(id, options(id))
-      await world.tick(50)
-    }
-    expect(world.at('a').node.status().leader).not.toBeNull()
-    const tried = setPeers.mock.calls.flatMap(([, peers]) => peers.map(({ address }) => address))
-    expect(new Set(tried)).toEqual(new Set(['new-a', 'new-b', 'new-c']))
-  })
-
-  test('a copy of two members warns, and contacts the third only at an advertised address', async () => {
-    await using world = await World.of(ids)
-    for (const id of ids) await world.at(id).node.close()
-    reachAt(world, { a: 'new-a', b: 'new-b', c: 'new-c' })
-    const contacts = peersOf(ids).slice(0, 2)
-    const setPeers = vi.spyOn(world.peers, 'set')
-    for (const id of 'ababc') {
-      await world.restart(id, { address: `new-${id}`, contacts })
-      await world.tick(50)
-    }
-    expect(setPeers.mock.calls.flatMap(([, peers]) => peers)).not.toContainEqual({
-      id: 'c',
-      address: 'at-c',
-    })
-    expect(addressIn(world, 'a', 'c')).toBe('new-c')
-    expect(world.at('a').warnings).toEqual([
-      expect.stringMatching(/stored addresses of "c".*contacts/),
-    ])
-  })
-
-  test('a moved member with wrong contacts replies to the members that have stayed', async () => {
-    await using world = await World.of(ids)
-    await restartAll(world, ['a'], (address) => ({ address }))
-    const { node } = await world.restart('a', { address: 'new-a', contacts: peersOf(ids) })
+    reachAt(world, { b: 'new-b' })
+    const { warnings } = await world.restart('b', { address: 'new-b', contacts: peersOf(ids) })
     await world.tick(50)
-    const write = watchOutcome(node.propose(text('x')))
-    await world.tick(2)
-    expect(write.state()).toBe('done')
+    expect([addressIn(world, 'a', 'b'), warnings]).toEqual(['new-b', []])
   })
-
-  test.each([
-    { bound: 'at-a', isCompacted: false, address: 'at-b' },
-    { bound: 'a:7000', isCompacted: true, address: 'b:7000' },
-    { bound: '0.0.0.0:7000', isCompacted: true, address: 'b:7000' },
-    { bound: '0.0.0.0:8000', isCompacted: true, address: 'at-b' },
-  ])(
-    'a node with a changed list that listens on $bound uses $address',
-    async ({ bound, isCompacted, address }) => {
-      await using world = await World.of(ids, { keepEntries: 0 })
-      if (isCompacted) {
-        const { node } = world.at('a')
-        watchOutcome(
-          node.changeMembership([{ type: 'remove', id: 'c' }]).then(() => node.snapshot()),
-        )
-        await world.tick(30)
-      }
-      Object.assign(world.transportTraits, { address: () => bound })
-      await world.restart('a', { membership: ids.map((id) => ({ id, address: `${id}:7000` })) })
-      expect(world.peers.get('a')).toContainEqual({ id: 'b', address })
-    },
-  )
-
-  test.each([{}, { address: 'newer-a' }])(
-    'an outdated membership option does not replace the stored addresses (%o)',
-    async (options) => {
-      await using world = await World.of(ids)
-      const { membership } = world.at('a').node.status()
-      await restartAll(world, ids, (address) => ({ address, contacts: peersOf(ids) }))
-      await world.restart('a', { membership, ...options })
-      expect(world.peers.get('a')).toContainEqual({ id: 'b', address: 'new-b' })
-    },
-  )
 
   test('an outdated contact is not tried once the stored address has worked', async () => {
     await using world = await World.of(ids)
-    await world.restart('b', { contacts: peersOf(['a', 'c']) })
+    await world.restart('b', { contacts: peersOf(ids) })
     world.receiver('b').onUp?.('c')
     await world.settle()
     for (const id of ['a', 'c']) world.receiver('b').onDown?.(id)
@@ -207,7 +135,7 @@ describe('several members that restart at other addresses', () => {
   test('each address is tried for longer if neither connects in an election timeout', async () => {
     await using world = await World.of(ids)
     reachAt(world, { a: 'nowhere', c: 'nowhere' })
-    await world.restart('b', { contacts: peersOf(['a', 'c']) })
+    await world.restart('b', { contacts: peersOf(ids) })
     await world.tick(200, ['b'])
     const seen: unknown[] = []
     for (let tick = 0; tick < 30; tick++) {

@@ -5,25 +5,22 @@ import { watchOutcome, World } from '../support/world.ts'
 
 const moved = bootstrapMembership(['a', 'b', 'c'].map((id) => ({ id, address: `new-${id}` })))
 
-const NOT_TRIED = /does not try the stored addresses/
-
 describe('the membership option after a restart', () => {
   test.each([
     ['an added member', voters('a', 'b', 'c', 'd'), /ignores the membership .* addMember/],
     ['an omitted member', voters('a'), /stored membership is a at at-a, b at at-b, c at at-c/],
     ['new addresses', moved, /set address and contacts/],
-  ])('causes a warning if it has %s', async (_, membership, warning) => {
+  ])('causes one warning if it has %s', async (_, membership, warning) => {
     await using world = await World.of(['a', 'b', 'c'])
     const { warnings, node } = await world.restart('a', { membership })
-    const expected = membership === moved ? [warning, NOT_TRIED] : [warning]
-    expect(warnings).toEqual(expected.map((pattern): unknown => expect.stringMatching(pattern)))
+    expect(warnings).toEqual([expect.stringMatching(warning)])
     expect(node.status().membership).toEqual(voters('a', 'b', 'c'))
   })
 
-  test('is not reported as ignored if the address option is set', async () => {
+  test('causes no warning about addresses if the address option is set', async () => {
     await using world = await World.of(['a', 'b', 'c'])
     const { warnings } = await world.restart('a', { membership: moved, address: 'new-a' })
-    expect(warnings).toEqual([expect.stringMatching(NOT_TRIED)])
+    expect(warnings).toEqual([])
   })
 
   test.each([0, 2])(

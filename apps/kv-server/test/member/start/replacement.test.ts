@@ -1,7 +1,7 @@
 import { mkdtemp, rm } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
-import { InvariantError, StorageError } from '@coracle/raft-core'
+import { InvariantError, RaftError, StorageError } from '@coracle/raft-core'
 import { afterEach, beforeEach, expect, test } from 'vitest'
 import { resolveConfig, type ServerConfig } from '../../../src/member/config/config.ts'
 import { recordIdentity } from '../../../src/member/data-dir/identity.ts'
@@ -49,4 +49,10 @@ test('does not suggest replacing a member for a full disk or a port conflict', a
   const full = new StorageError('IO_FAILED', 'cannot be written', { location: dataDir })
   expect(await howToReplace(configOf(), full)).toBe('')
   expect(await howToReplace(configOf(), new Error('EADDRINUSE'))).toBe('')
+})
+
+test('the error for a copy of a running member does not suggest replacing that member', async () => {
+  const error = new RaftError('WRONG_STORAGE', 'the storage was rejected')
+  expect(await howToReplace(configOf(), error)).toContain('member remove')
+  expect(await howToReplace(configOf(), Object.assign(error, { runningAt: 'a:2380' }))).toBe('')
 })

@@ -1,5 +1,7 @@
 /** Reads the record that any release has stored. */
 import type { CatalogEntry, GroupDisk } from '../../contracts/group-catalog.ts'
+import type { Stored } from '../../contracts/storage.ts'
+import { addressKnownToPeers } from '../../node/startup/copy-check.ts'
 import { processOf } from '../../shared-transport/replica-id.ts'
 import type { NodeId } from '../../types.ts'
 import { WITHOUT_HOST } from '../older-releases/older-peers.ts'
@@ -10,6 +12,9 @@ import {
   isUnloaded,
   withTombstone,
 } from '../rules/records.ts'
+
+/** Limits the groups that `findAddress` loads, because the host's start waits for them. */
+const MAX_SEARCHED = 16
 
 /** A replica counts as unloaded only if it was unloaded in `epoch`. */
 export function recordOf(
@@ -42,9 +47,26 @@ export async function findOwner(
 ): Promise<NodeId | undefined> {
   const first = groups.find(({ hasStorage }) => hasStorage)
   if (first === undefined) return undefined
-  await using storage = disk.group(first.name, { createIfMissing: false })
-  // A group that cannot be loaded is reported when it is started.
-  const [loaded] = await Promise.allSettled([storage.load()])
-  const owner = loaded.status === 'fulfilled' ? loaded.value.owner?.node : undefined
+  const owner = (await loadIfReadable(disk, first.name))?.owner?.node
   return owner && processOf(owner)
+}
+
+/** Before release 0.11, only the groups stored the address of their process. */
+export async function findAddress(
+  disk: GroupDisk,
+  groups: readonly CatalogEntry[],
+): Promise<string | undefined> {
+  for (const { name } of groups.filter(({ hasStorage }) => hasStorage).slice(0, MAX_SEARCHED)) {
+    const stored = await loadIfReadable(disk, name)
+    const address = stored?.owner && addressKnownToPeers(stored, stored.owner.node)
+    if (address) return address
+  }
+  return undefined
+}
+
+/** A group that cannot be loaded is reported when it is started. */
+async function loadIfReadable(disk: GroupDisk, name: string): Promise<Stored | undefined> {
+  await using storage = disk.group(name, { createIfMissing: false })
+  const [loaded] = await Promise.allSettled([storage.load()])
+  return loaded.status === 'fulfilled' ? loaded.value : undefined
 }

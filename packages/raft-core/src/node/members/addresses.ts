@@ -1,8 +1,7 @@
 import type { Transport } from '../../contracts/transport.ts'
 import type { Heartbeat, Message, PreVote, RequestVote } from '../../messages.ts'
-import { type Raft, stateOf } from '../../protocol/raft.ts'
+import type { Raft } from '../../protocol/raft.ts'
 import type { NodeId, Peer } from '../../types.ts'
-import type { Relocated } from './relocation.ts'
 
 /**
  * Maximum number of peer addresses to cache from incoming messages. It is well above any realistic
@@ -53,8 +52,6 @@ export class Addresses {
 
   /** Addresses from the options that differ from the membership and may still be correct. */
   readonly #configured = new Map<NodeId, string>()
-  /** Replacements for the stored addresses (see relocation.ts). A member with null is not contacted. */
-  readonly #relocated = new Map<NodeId, string | null>()
 
   constructor(transport: Transport, contacts: readonly Peer[]) {
     this.#transport = transport
@@ -62,14 +59,8 @@ export class Addresses {
   }
 
   /** Sets the stored addresses, with the `configured` addresses as fallbacks. */
-  start(
-    peers: readonly Peer[],
-    configured: readonly Peer[],
-    relocated: Relocated = new Map(),
-  ): void {
-    if (peers.length > 0) this.#known = peers
-    for (const [id, address] of relocated) this.#relocated.set(id, address)
-    this.#announce()
+  start(peers: readonly Peer[], configured: readonly Peer[]): void {
+    this.follow(peers)
     for (const { id, address } of new Map(configured.map((peer) => [peer.id, peer])).values()) {
       if (address === '' || address === (this.#knownAddressOf(id) ?? address)) continue
       this.#configured.set(id, address)
@@ -99,7 +90,6 @@ export class Addresses {
         this.#untrusted.delete(id)
         this.#alternatives.delete(id)
         this.#configured.delete(id)
-        this.#relocated.delete(id)
       }
     if (peers.length > 0) this.#known = peers
     this.#announce()
@@ -109,14 +99,12 @@ export class Addresses {
    * Records the sender's advertised address. The address takes effect immediately if the sender is
    * the leader or has no known address. Otherwise, it is kept as a fallback.
    */
-  learn({ type, from, address }: AddressMessage, raft: Raft): void {
-    const { leader, membership, foreignNodes } = raft
+  learn({ type, from, address }: AddressMessage, { leader, membership, foreignNodes }: Raft): void {
     const isLeader = leader === from
     // Ignore addresses advertised by removed nodes.
     if (!isLeader && membership.removed.some(({ id }) => id === from)) return
     const known = this.#addressOf(from)
     if (address === '') return
-    if (this.#relocated.has(from) && !foreignNodes.has(from)) this.#locate(from, address, raft)
     if (type === 'pre-vote' || foreignNodes.has(from)) {
       if (known === undefined) this.#untrusted.add(from)
     } else if (this.#untrusted.delete(from)) return this.#use(from, address)
@@ -127,17 +115,6 @@ export class Addresses {
     const mayBeStale = this.#configured.has(from) && address === this.#knownAddressOf(from)
     if (known === undefined || (isLeader && !mayBeStale)) this.#use(from, address)
     else if (this.#alternatives.get(from)?.address !== address) this.#setAlternative(from, address)
-  }
-
-  /** Handles the advertised address of a member whose stored address is not tried. */
-  #locate(id: NodeId, address: string, raft: Raft): void {
-    const isStored = address === this.#knownAddressOf(id)
-    // A member that has stayed knows only the original of this node, so this node is not a copy.
-    // Without the `address` option, however, copies advertise the stored addresses too.
-    if (isStored && stateOf(raft).address) this.#relocated.delete(id)
-    else if (!isStored && this.#relocated.get(id) === null) this.#relocated.set(id, address)
-    else return
-    this.#announce()
   }
 
   #setAlternative(id: NodeId, address: string): void {
@@ -183,10 +160,6 @@ export class Addresses {
   #announce(): void {
     const known = this.#known.filter(({ id }) => !this.#learned.has(id))
     const learned = [...this.#learned].map(([id, address]) => ({ id, address }))
-    const peers = [...known, ...learned].flatMap(({ id, address }) => {
-      const replacement = address === this.#knownAddressOf(id) ? this.#relocated.get(id) : undefined
-      return replacement === null ? [] : [{ id, address: replacement ?? address }]
-    })
-    this.#transport.setPeers(peers, [...this.#untrusted])
+    this.#transport.setPeers([...known, ...learned], [...this.#untrusted])
   }
 }
