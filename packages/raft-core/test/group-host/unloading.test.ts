@@ -410,3 +410,22 @@ describe('maxLoadedGroups', () => {
 test.each([{ unloadAfterMs: 999 }, { maxLoadedGroups: 0 }])('%o is rejected', async (options) => {
   await expect(new Hosts(['a']).start('a', options)).rejects.toThrow(RangeError)
 })
+
+test('the status shows a replica that is loaded before its position was compared', async () => {
+  const { hosts, launch } = await startUnloaded()
+  await hosts.stop('c')
+  await hosts.write('a', 'room', 'missed')
+  await launch('c', {
+    ...UNLOAD,
+    start: (group, name) => pass(800).then(() => startRoom(group, name)),
+  })
+  const loading = hosts.at('c').get('room')
+  await until(() =>
+    hosts
+      .at('c')
+      .status()
+      .peers.every(({ state }) => state === 'up'),
+  )
+  expect(hosts.at('c').status().starting).toBe(1)
+  await loading
+})

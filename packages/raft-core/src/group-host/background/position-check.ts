@@ -32,13 +32,12 @@ type Batch = readonly (readonly [name: string, record: Summary])[]
 type Query = (names: readonly string[]) => Promise<readonly ReplicaPosition[] | null>
 
 export class PositionCheck<Group extends HostedGroup> {
-  /** When the check after a start or a return last completed. It omits the replicas that were loaded. */
-  comparedAtMs: number = -Infinity
   readonly #context: HostContext<Group>
   readonly #replicas: Replicas<Group>
   readonly #requests: Requests
   /** For each process, the time and the link's `returns` at the start of its latest complete check. */
   readonly #checked = new Map<NodeId, { readonly atMs: number; readonly returns: number }>()
+  #comparedAtMs = -Infinity
   #calledAtMs = -Infinity
   #stalledAtMs = -Infinity
   #isRunning = false
@@ -47,6 +46,17 @@ export class PositionCheck<Group extends HostedGroup> {
     this.#context = context
     this.#replicas = replicas
     this.#requests = requests
+  }
+
+  /**
+   * When the check after a start or a return last completed, or Infinity while one is due. It omits the
+   * replicas that were loaded.
+   */
+  get comparedAtMs(): number {
+    const isDue = this.#reachableHosts().some(
+      ([id, returns]) => this.#checked.get(id)?.returns !== returns,
+    )
+    return isDue ? Infinity : this.#comparedAtMs
   }
 
   /** Whether the process has returned, or this one has started, since their positions were compared. */
@@ -65,19 +75,17 @@ export class PositionCheck<Group extends HostedGroup> {
     if (this.#isRunning || this.#context.unloadEpoch === undefined) return
     const intervalMs = Math.max(MIN_INTERVAL_MS, size * INTERVAL_MS_PER_GROUP)
     const due = new Map<NodeId, number>()
-    for (const { id } of this.#context.peers()) {
-      const monitor = shared.links.get(id)?.monitor
-      if (monitor?.kind !== 'host' || monitor.isLost()) continue
+    for (const [id, current] of this.#reachableHosts()) {
       const { atMs = -Infinity, returns } = this.#checked.get(id) ?? {}
       const isOld = atMs < Math.max(this.#stalledAtMs, nowMs - intervalMs)
-      if (isOld || returns !== monitor.returns) due.set(id, monitor.returns)
+      if (isOld || returns !== current) due.set(id, current)
     }
     if (due.size === 0) return
     this.#isRunning = true
     const compare = async (): Promise<void> => {
       const completed = await this.#compareAll([...due.keys()])
       if (completed.some((id) => this.#checked.get(id)?.returns !== due.get(id)))
-        this.comparedAtMs = shared.environment.now()
+        this.#comparedAtMs = shared.environment.now()
       for (const [id, returns] of due)
         if (completed.includes(id)) this.#checked.set(id, { atMs: nowMs, returns })
     }
@@ -85,6 +93,13 @@ export class PositionCheck<Group extends HostedGroup> {
       ANY_GROUP,
       compare().finally(() => (this.#isRunning = false)),
     )
+  }
+
+  #reachableHosts(): (readonly [id: NodeId, returns: number])[] {
+    return this.#context.peers().flatMap(({ id }) => {
+      const monitor = this.#context.shared.links.get(id)?.monitor
+      return monitor?.kind === 'host' && !monitor.isLost() ? [[id, monitor.returns] as const] : []
+    })
   }
 
   /** Returns the processes that have responded until the end. */
