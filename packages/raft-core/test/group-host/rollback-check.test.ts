@@ -242,3 +242,84 @@ test('an accepted write count also covers the lower counts in the copies of an i
   a.sendTo(b)
   expect(b.sendTo(a)).toBeUndefined()
 })
+
+describe('a restored process', () => {
+  /** Ends with both processes having stored each other's current write count. */
+  async function exchange(a: Process, b: Process): Promise<void> {
+    for (let round = 0; round < 3; round++) {
+      expect([a.sendTo(b), b.sendTo(a)]).toEqual([undefined, undefined])
+      await Promise.all([a.check.save(), b.check.save()])
+    }
+  }
+
+  async function restore(process: Process, copy: Directory, allowRollback = true): Promise<void> {
+    process.directory = copy.copy()
+    await process.start({ allowRollback })
+  }
+
+  /** Restores `a` twice from one copy. The returned copies are from between the restores. */
+  async function restoreTwice() {
+    const [a, b] = await startRolledBack(true)
+    const first = a.directory.copy()
+    await exchange(a, b)
+    a.directory.writes += 1
+    await exchange(a, b)
+    const copies = { a: a.directory.copy(), b: b.directory.copy() }
+    await a.restart()
+    await exchange(a, b)
+    await restore(a, first)
+    await exchange(a, b)
+    await a.restart()
+    return { a, b, copies }
+  }
+
+  test('is not stopped by the restore of an idle peer, which then is a witness again', async () => {
+    const { a, b, copies } = await restoreTwice()
+    await restore(b, copies.b)
+    await b.restart()
+    await exchange(a, b)
+    await restore(a, copies.a, false)
+    a.sendTo(b)
+    expect(b.sendTo(a)).toBe(EVIDENCE)
+  })
+
+  test('detects the loss of a later run, even if the witness is restored too', async () => {
+    const { a, b } = await restoreTwice()
+    const copy = a.directory.copy()
+    await a.restart()
+    await exchange(a, b)
+    await restore(b, b.directory)
+    await restore(a, copy, false)
+    expect(b.sendTo(a)).toBe(EVIDENCE)
+  })
+
+  test('detects a rollback from the shorter stamp of release 0.10', async () => {
+    const { a, b, copies } = await restoreTwice()
+    await restore(a, copies.a, false)
+    a.check.check('b', b.check.stampFor('a').subarray(0, 40))
+    expect(a.check.rollback).toBe(EVIDENCE)
+  })
+
+  test('awaits a peer whose crash would bring back another abandoned run', async () => {
+    const [a, b] = await startRolledBack(true)
+    const copy = a.directory.copy()
+    await b.check.save()
+    b.sendTo(a)
+    await a.check.save()
+    a.sendTo(b)
+    await restore(a, copy)
+    b.sendTo(a)
+    await a.check.save()
+    expect(a.check.isSettled('b')).toBe(false)
+    await b.start()
+    await exchange(a, b)
+    expect(a.check.isSettled('b')).toBe(true)
+  })
+})
+
+test('an empty directory is detected by a witness that is being restored', async () => {
+  const [a, b] = await startRolledBack()
+  a.directory = new Directory()
+  await Promise.all([a.start(), b.restart({ allowRollback: true })])
+  expect(b.sendTo(a)).toBe(EVIDENCE)
+})

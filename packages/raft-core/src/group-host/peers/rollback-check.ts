@@ -7,8 +7,9 @@
  * that the receiver's directory does not reach proves a rollback. The stamp is checked before the
  * envelope's messages, so a process never answers a peer that has counted a vote or entry which it lost.
  *
- * After a restore with `allowRollback`, the peers' old copies still have counts of the abandoned writes. A
- * restored process therefore believes only a peer that has passed the same check, and ignores it until then.
+ * A restore with `allowRollback` starts a new *timeline*, which is part of the tokens of all later runs. The
+ * peers' old copies still have counts of the abandoned timelines. A restored process therefore believes a count
+ * of another timeline only if the peer has not restored it from a copy, and has passed the same check.
  */
 import { Reader, Writer } from '../../codec/bytes.ts'
 import type { GroupCatalog } from '../../contracts/group-catalog.ts'
@@ -24,6 +25,8 @@ interface ProcessRecord {
   readonly peers: readonly (readonly [NodeId, WriteCount])[]
   /** The counts beyond this directory that `allowRollback` has accepted. A peer may send one again. */
   readonly accepted?: readonly (readonly [NodeId, WriteCount])[]
+  /** The peers whose counts come from a restored copy, and have not been confirmed since. */
+  readonly copied?: readonly NodeId[]
   /** The evidence of a rollback. It is stored, because the witness may be down at the next start. */
   readonly rollback?: string | undefined
   readonly formerAddress?: string | undefined
@@ -37,6 +40,10 @@ interface ProcessRecord {
 const MAX_RUNS = 64
 const MAX_LABELS = 64
 const NO_COUNT: WriteCount = [0, 0]
+/** The timeline is in the low bits of a token, so that peers of any release store and return it. */
+const TIMELINES = 2 ** 20
+/** Where the sender of a stamp has the receiver's run from. Releases before 0.11 do not send this. */
+const Source = { directory: 0, copy: 1, memory: 2 } as const
 
 export class RollbackCheck {
   /** Set once a rollback is known. */
@@ -58,6 +65,8 @@ export class RollbackCheck {
   readonly #run: number
   readonly #runs: readonly WriteCount[]
   readonly #counts: Map<NodeId, WriteCount>
+  #savedCounts: ReadonlyMap<NodeId, WriteCount>
+  readonly #copied: Set<NodeId>
   /** The run of this process that each peer has named last, and that was found in the directory. */
   readonly #checked = new Map<NodeId, number>()
   readonly #accepted: Map<NodeId, WriteCount>
@@ -97,24 +106,35 @@ export class RollbackCheck {
     this.formerAddress = stored.formerAddress
     this.#catalog = catalog
     // The number of writes distinguishes runs even if a test injects a constant `random`.
-    this.#run = 1 + Math.floor(random * 2 ** 52) + catalog.writes
+    const nonce = 1 + ((Math.floor(random * 2 ** 32) + catalog.writes) % 2 ** 32)
+    const previousRun = this.isOldCopy ? undefined : runs.at(-1)?.[0]
+    this.#run = nonce * TIMELINES + ((previousRun ?? nonce) % TIMELINES)
     this.#runs = [...runs, [this.#run, catalog.writes] as const].slice(-MAX_RUNS)
     const epoch = this.isOldCopy ? undefined : stored.unloadEpoch
     this.unloadEpoch = options.mayUnload ? (epoch ?? this.#run) : undefined
     this.#counts = new Map(peers)
+    this.#savedCounts = new Map(peers)
+    this.#copied = new Set(this.isOldCopy ? this.#counts.keys() : stored.copied)
     this.#accepted = new Map(accepted)
     this.rollback = this.isOldCopy ? undefined : rollback
   }
 
   stampFor(peer: NodeId): Uint8Array {
-    const writer = new Writer(40)
+    const writer = new Writer(41)
     const ours = this.#isUsed() ? [this.#run, this.#catalog.writes] : NO_COUNT
     const theirs = this.#counts.get(peer) ?? NO_COUNT
     // The peer must repeat an accepted count until it is stored here, because its crash can bring that count back.
     const isUnsaved = this.#accepted.has(peer) && !this.isSettled(peer)
     const checkedRun = isUnsaved ? 0 : (this.#checked.get(peer) ?? 0)
     for (const value of [...ours, ...theirs, checkedRun]) writer.u64(value)
+    writer.u8(this.#sourceOf(peer))
     return writer.finish()
+  }
+
+  #sourceOf(peer: NodeId): number {
+    if (this.#copied.has(peer)) return Source.copy
+    const isSaved = this.#savedCounts.get(peer)?.[0] === this.#counts.get(peer)?.[0]
+    return isSaved ? Source.directory : Source.memory
   }
 
   /**
@@ -126,29 +146,38 @@ export class RollbackCheck {
     const theirs: WriteCount = [reader.u64(), reader.u64()]
     const ours: WriteCount = [reader.u64(), reader.u64()]
     const checkedRun = reader.u64()
+    const source = reader.remaining > 0 ? reader.u8() : Source.directory
     if (!this.#reaches(ours) && !this.#hasAccepted(peer, ours)) {
       const [knownRun = checkedRun] = this.#counts.get(peer) ?? []
       const mayBeOldCopy = knownRun !== theirs[0] && knownRun !== checkedRun
-      if (this.isOldCopy || !this.isSettled(peer)) this.#accept(peer, ours)
-      else if (mayBeOldCopy && this.#accepted.size > 0) return false
-      else this.noteRollback(`${JSON.stringify(peer)} has seen writes that it lacks`)
+      const isDoubtful = this.#mayBeAbandoned(ours) && (source === Source.copy || mayBeOldCopy)
+      if (this.isOldCopy || !this.isSettled(peer)) this.#accepted.set(peer, ours)
+      else if (!isDoubtful)
+        this.noteRollback(`${JSON.stringify(peer)} has seen writes that it lacks`)
+      else if (source !== Source.copy) return false
     }
     this.isChanged ||= this.isRestoring && !this.#settled.has(peer)
     if (this.rollback !== undefined) return false
-    this.#checked.set(peer, ours[0])
-    // A peer's new run replaces the count only after the peer has checked that count.
-    const known = this.#counts.get(peer)
-    const isLater = known?.[0] === theirs[0] ? theirs[1] > known[1] : checkedRun === known?.[0]
-    if (theirs[0] === NO_COUNT[0] || (known !== undefined && !isLater)) return true
-    this.#counts.set(peer, theirs)
-    this.isChanged = true
+    // A restore waits for the peer's save, because its crash would bring back a run that was not accepted.
+    if (this.isSettled(peer) || source !== Source.memory) this.#checked.set(peer, ours[0])
+    if (theirs[0] !== NO_COUNT[0]) this.#noteCount(peer, theirs, checkedRun)
     return true
   }
 
-  #accept(peer: NodeId, count: WriteCount): void {
-    this.#accepted.set(peer, count)
-    // The peer's directory is more recent than this copy, so the copy's count proves nothing about it.
-    if (!this.#checked.has(peer)) this.#counts.delete(peer)
+  #noteCount(peer: NodeId, count: WriteCount, checkedRun: number): void {
+    const known = this.#counts.get(peer)
+    const isSameRun = known?.[0] === count[0]
+    // A peer's new run replaces the count only after the peer has checked that count.
+    if (known !== undefined && !isSameRun && checkedRun !== known[0]) return
+    if (this.#copied.delete(peer)) this.isChanged = true
+    if (isSameRun && count[1] <= known[1]) return
+    this.#counts.set(peer, count)
+    this.isChanged = true
+  }
+
+  #mayBeAbandoned([run]: WriteCount): boolean {
+    const wasRestored = this.#labels.length > 0 || this.#accepted.size > 0
+    return wasRestored && run % TIMELINES !== this.#run % TIMELINES
   }
 
   #hasAccepted(peer: NodeId, [run, writes]: WriteCount): boolean {
@@ -176,6 +205,7 @@ export class RollbackCheck {
       runs: this.#runs,
       peers: [...this.#counts],
       accepted: [...this.#accepted],
+      copied: [...this.#copied],
       rollback: this.rollback,
       formerAddress: this.formerAddress,
       unloadEpoch: this.unloadEpoch,
@@ -184,6 +214,7 @@ export class RollbackCheck {
     }
     await this.#catalog.saveProcess(JSON.stringify(record satisfies ProcessRecord))
     this.#settled = checked
+    this.#savedCounts = new Map(record.peers)
   }
 
   /** Whether a start without `allowRollback` would accept this peer's count. */
