@@ -102,9 +102,9 @@ export class Host<Group extends HostedGroup> implements HostContext<Group> {
     const rollbacks = this.#rollbacks
     try {
       if (rollbacks.rollback !== undefined) throw rollbackError(this.id, rollbacks.rollback)
-      const address = rollbacks.formerAddress ?? (await findAddress(this.disk, groups))
+      const address = rollbacks.address ?? (await findAddress(this.disk, groups))
       await checkNotCopy(this.options.transport, this.id, address)
-      rollbacks.formerAddress = this.#peers.length > 1 ? this.#self.address : undefined
+      rollbacks.address = this.#peers.length > 1 ? this.#self.address : undefined
       if (rollbacks.isOldCopy)
         this.warn(this.options.allowRollback === true ? REBUILDS_ALWAYS : REBUILDS)
       // The label must not be stored before every replica is known as an old copy.

@@ -29,7 +29,7 @@ interface ProcessRecord {
   readonly copied?: readonly NodeId[]
   /** The evidence of a rollback. It is stored, because the witness may be down at the next start. */
   readonly rollback?: string | undefined
-  readonly formerAddress?: string | undefined
+  readonly address?: string | undefined
   readonly unloadEpoch?: number | undefined
   /** The latest labels that `allowRollback` has had, oldest first. */
   readonly labels?: readonly string[]
@@ -50,8 +50,8 @@ export class RollbackCheck {
   rollback: string | undefined
   /** True if the stored record is outdated. */
   isChanged = true
-  /** See `Links`. It is stored, because the groups of a copy soon have its new address. */
-  formerAddress: string | undefined
+  /** The address of the latest run that had peers. A copy looks for its original there. */
+  address: string | undefined
   /**
    * The first of the consecutive runs that have unloaded replicas, or undefined if this run does not. Any
    * other run, such as one of release 0.8, may have changed a replica without updating its record.
@@ -103,7 +103,7 @@ export class RollbackCheck {
     const [hasGroups, writesAtStart] = [groups.length > 0, catalog.writes]
     this.#isUsed = () => hasGroups || catalog.writes > writesAtStart
     this.#id = id
-    this.formerAddress = stored.formerAddress
+    this.address = stored.address
     this.#catalog = catalog
     // The number of writes distinguishes runs even if a test injects a constant `random`.
     const nonce = 1 + ((Math.floor(random * 2 ** 32) + catalog.writes) % 2 ** 32)
@@ -207,7 +207,7 @@ export class RollbackCheck {
       accepted: [...this.#accepted],
       copied: [...this.#copied],
       rollback: this.rollback,
-      formerAddress: this.formerAddress,
+      address: this.address,
       unloadEpoch: this.unloadEpoch,
       labels: this.#labels,
       restoredWith: this.isRestoring && this.#hasLabel ? [...checked] : undefined,
