@@ -5,11 +5,12 @@
  * - Vendored: for a project's `vendor` directory. Other Coracle packages are peer dependencies.
  * - Standalone: for a git branch. Other Coracle packages are bundled.
  */
-import { cpSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
+import { cpSync, mkdtempSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
-import { compress, extract, listFiles, readManifest, writeManifest } from './archive.js'
+import { compress, extract, readManifest, writeManifest } from './archive.js'
 import { addCommonJs } from './commonjs.js'
+import { makeClassesStructural, removeUnreachableDeclarations } from './declarations.js'
 import { withDependencies, withOwnPeers } from './dependencies.js'
 import { linksToSource, readOrigin } from './origin.js'
 import { writeStandalone } from './standalone.js'
@@ -65,20 +66,9 @@ async function pack({ folder, manifest }, { into, origin }) {
   writeManifest(content, { ...kept, ...linksToSource(origin, folder) })
   const isLibrary = manifest.bin === undefined
   if (isLibrary) {
-    makeClassesStructural(join(content, 'dist'))
+    removeUnreachableDeclarations(content)
+    makeClassesStructural(content)
     await addCommonJs(content, folder)
   }
   return content
-}
-
-/**
- * Removes `#private;` from declaration files, so that TypeScript compares classes structurally.
- * Otherwise, the same class from two installed copies of a library would have incompatible types.
- */
-function makeClassesStructural(dist) {
-  for (const file of listFiles(dist).filter((each) => each.endsWith('.d.ts'))) {
-    // Leave a blank line so that the declaration map stays valid.
-    const text = readFileSync(join(dist, file), 'utf8').replaceAll(/^ +#private;$/gm, '')
-    writeFileSync(join(dist, file), text)
-  }
 }

@@ -4,7 +4,9 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { isInstalled } from '@coracle/tooling-test-support'
 import { afterEach, beforeEach, describe, expect, test, vi } from 'vitest'
+import { listFiles, writeManifest } from '../packing/archive.js'
 import { commitToBranch, git } from '../packing/branch.js'
+import { removeUnreachableDeclarations } from '../packing/declarations.js'
 import { writeStandalone } from '../packing/standalone.js'
 import { addToVendor } from '../packing/vendor-folder.js'
 
@@ -88,6 +90,26 @@ test.each([
   expect(readFileSync(join(target, 'dist/index.js'), 'utf8')).toBe(
     line.replace('%', isCode ? '../bundled/core/dist/index.js' : '@coracle/core'),
   )
+})
+
+test('a library keeps only the declarations that its entry points reach', () => {
+  const content = packedLibrary()
+  const exports = { '.': { types: './dist/index.d.ts' }, './b': { types: './dist/b/index.d.ts' } }
+  writeManifest(content, { exports })
+  const kept = {
+    'index.d.ts': `export * from './a.ts'; export * from '@coracle/core' // from './unused.ts'`,
+    'a.d.ts': `import type { C } from './index.ts'`,
+    'b/index.d.ts': `export type B = import('../c.js').C`,
+    'c.d.ts': '',
+  }
+  mkdirSync(join(content, 'dist/b'), { recursive: true })
+  for (const [file, text] of Object.entries({ ...kept, 'unused.d.ts': `import './a.ts'` })) {
+    writeFileSync(join(content, 'dist', file), text)
+    writeFileSync(join(content, 'dist', `${file}.map`), '')
+  }
+  removeUnreachableDeclarations(content)
+  const expected = Object.keys(kept).flatMap((file) => [file, `${file}.map`])
+  expect(listFiles(join(content, 'dist'))).toEqual(expected.sort())
 })
 
 describe('a release commit', () => {
