@@ -62,6 +62,7 @@ export { hasErrorCode } from './contracts/error-codes.ts'
 export type { CatalogEntry, GroupCatalog } from './contracts/group-catalog.ts'
 export { abstractSocketPath } from './storage/abstract-socket.ts'
 export { retryWhileBusy } from './storage/busy-file.ts'
+export { directoryBytes, fsyncDirectory, fsyncPath } from './storage/directory.ts'
 export {
   readSnapshotChecksum,
   readSnapshotFile,

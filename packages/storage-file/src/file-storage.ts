@@ -1,5 +1,4 @@
-import { readdirSync, statSync } from 'node:fs'
-import { join } from 'node:path'
+import * as fs from 'node:fs'
 import {
   type AppendBatch,
   type Entry,
@@ -11,7 +10,7 @@ import {
   type Stored,
   type StoredSnapshot,
 } from '@coracle/raft-core'
-import { corruptionError } from '@coracle/raft-core/internal'
+import { corruptionError, directoryBytes } from '@coracle/raft-core/internal'
 import { type Directory, type DirectoryOptions, openDirectory } from './directory.ts'
 import { Disk, type DiskOptions } from './disk.ts'
 import { attempt, emitWarning, type OnError } from './errors.ts'
@@ -95,9 +94,7 @@ export class FileStorage implements Storage {
   }
 
   bytesOnDisk(): number {
-    return readdirSync(this.#location)
-      .map((name) => statSync(join(this.#location, name), { throwIfNoEntry: false })?.size ?? 0)
-      .reduce((sum, size) => sum + size, 0)
+    return directoryBytes(fs, this.#location)
   }
 
   async dropUnfinished(): Promise<void> {

@@ -1,9 +1,11 @@
+import * as fs from 'node:fs'
 import { mkdir, readdir, stat } from 'node:fs/promises'
 import { join } from 'node:path'
 import { StorageError } from '@coracle/raft-core'
 import {
   corruptionError,
   foreignFileError,
+  fsyncPath,
   isFileOfVolume,
   lostDataError,
   newerFormatError,
@@ -18,7 +20,6 @@ import { FORMAT_KEY, FORMAT_VERSION, SHARED_FORMAT_VERSION } from './keys.ts'
 import type { DirectoryLock } from './lock.ts'
 import { removeTemporaryFiles, SNAPSHOT_FILE, SnapshotFiles } from './snapshot-files.ts'
 import { WriteSequence } from './write-sequence.ts'
-import { syncPath } from './sync-directory.ts'
 
 /** File names used by LevelDB. */
 const ENGINE_FILE = /^(?:CURRENT|LOCK|LOG|LOG\.old|MANIFEST-\d+|\d+\.(?:log|ldb|sst|dbtmp))$/
@@ -104,7 +105,7 @@ async function openLocked(
       bytesOnDisk: fileSystem.totalBytes,
     })
     // Sync after opening, or a power loss could resurrect log files that LevelDB just deleted.
-    if (fsync) await attempt(location, () => syncPath(location))
+    if (fsync) await attempt(location, () => fsyncPath(fs, location))
     const wasInterrupted = names.includes(INITIALIZING_FILE)
     const isNew = !(await checkFormat(database, options))
     if (isNew) {

@@ -1,9 +1,9 @@
-import { fsync, readdirSync, statSync } from 'node:fs'
+import * as fs from 'node:fs'
 import { type FileHandle, open, readdir, rename, rm, stat, statfs } from 'node:fs/promises'
 import { join } from 'node:path'
 import { setTimeout } from 'node:timers/promises'
 import { promisify } from 'node:util'
-import { retryWhileBusy } from '@coracle/raft-core/internal'
+import { directoryBytes, retryWhileBusy } from '@coracle/raft-core/internal'
 import { ignoreMissing } from './errors.ts'
 import { type DirectoryLock, lockDirectory } from './lock.ts'
 import { syncDirectory } from './sync-directory.ts'
@@ -55,7 +55,7 @@ export function fileSystemAt(location: string): FileSystem {
       return {
         append: (bytes) => file.writeFile(bytes),
         // Yarn Plug'n'Play does not implement `FileHandle.sync()`.
-        sync: () => promisify(fsync)(file.fd),
+        sync: () => promisify(fs.fsync)(file.fd),
         close: () => file.close(),
       }
     },
@@ -64,10 +64,7 @@ export function fileSystemAt(location: string): FileSystem {
       return file && { read: (...range) => readFully(file, ...range), close: () => file.close() }
     },
     size: async (name) => (await stat(path(name)).catch(ignoreMissing))?.size ?? null,
-    totalBytes: () =>
-      readdirSync(location)
-        .map((name) => statSync(path(name), { throwIfNoEntry: false })?.size ?? 0)
-        .reduce((sum, size) => sum + size, 0),
+    totalBytes: () => directoryBytes(fs, location),
     rename: (from, to) => retryWhileBusy(() => rename(path(from), path(to))),
     remove: (name) => retryWhileBusy(() => rm(path(name), { force: true })),
     sync: () => withDescriptor(() => syncDirectory(location)),

@@ -3,9 +3,9 @@ import fs from 'node:fs'
 import { syncBuiltinESMExports } from 'node:module'
 import { tmpdir } from 'node:os'
 import { dirname, join } from 'node:path'
+import { fsyncPath } from '@coracle/raft-core/internal'
 import { afterEach, expect, onTestFinished, test, vi } from 'vitest'
 import { syncDirectory } from '../src/index.ts'
-import { syncPath } from '../src/sync-directory.ts'
 
 afterEach(() => {
   vi.restoreAllMocks()
@@ -75,7 +75,7 @@ test('the ancestors of a data directory are synced, on both sides of a symbolic 
   fs.mkdirSync(dirname(link))
   fs.symlinkSync(data, link)
   const synced = watchSyncs()
-  await syncPath(link)
+  await fsyncPath(fs, link)
   for (const path of [link, join(root, 'links'), join(root, 'real'), root, dirname(root)])
     expect(synced).toContain(fs.statSync(path, { bigint: true }).ino)
 })
@@ -85,13 +85,13 @@ test.each(['EACCES', 'EROFS', 'ERR_ACCESS_DENIED'])(
   async (code) => {
     const { root, data } = createNestedDirectory()
     watchSyncs({ path: root, code })
-    await syncPath(data)
-    await expect(syncPath(root)).rejects.toMatchObject({ code })
+    await fsyncPath(fs, data)
+    await expect(fsyncPath(fs, root)).rejects.toMatchObject({ code })
   },
 )
 
 test('an I/O error of an ancestor is propagated', async () => {
   const { root, data } = createNestedDirectory()
   watchSyncs({ path: root, code: 'EIO' })
-  await expect(syncPath(data)).rejects.toMatchObject({ code: 'EIO' })
+  await expect(fsyncPath(fs, data)).rejects.toMatchObject({ code: 'EIO' })
 })

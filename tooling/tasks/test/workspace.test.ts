@@ -102,11 +102,6 @@ test('deprecated APIs are declared in deprecated.ts, unless they are properties,
   expect(misplaced).toEqual([])
 })
 
-test('sync-directory.ts is identical in storage-level and storage-file', () => {
-  const file = 'src/sync-directory.ts'
-  expect(textOf('packages/storage-level', file)).toBe(textOf('packages/storage-file', file))
-})
-
 test('copies.ts is identical in etcd-protocol and raft-core', () => {
   const file = 'src/copies.ts'
   expect(textOf('packages/etcd-protocol', file)).toBe(textOf('packages/raft-core', file))

@@ -25,9 +25,7 @@ export async function readdir(): Promise<string[]> {
   return []
 }
 
-export async function realpath(path: string): Promise<string> {
-  return path
-}
+export const promises = { realpath: async (path: string): Promise<string> => path }
 
 export async function mkdir(): Promise<void> {}
 

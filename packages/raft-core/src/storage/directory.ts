@@ -1,0 +1,82 @@
+/** Directory operations of the storage adapters. They pass `node:fs`, because raft-core has no I/O of its own. */
+import { builtinModule } from '../builtin.ts'
+
+type Callback<Value> = (error: Error | null, value: Value) => void
+
+interface NodeFs {
+  open(path: string, flags: 'r', done: Callback<number>): void
+  fsync(descriptor: number, done: Callback<void>): void
+  close(descriptor: number, done: Callback<void>): void
+  readdirSync(path: string): string[]
+  statSync(path: string, options: { throwIfNoEntry: false }): { readonly size: number } | undefined
+  readonly promises: { realpath(path: string): Promise<string> }
+}
+
+interface NodePath {
+  dirname(path: string): string
+  resolve(...paths: string[]): string
+}
+
+/** Error codes meaning that directory fsync is unsupported. Windows returns EPERM. */
+const UNSUPPORTED: readonly unknown[] = ['EPERM', 'EISDIR', 'EINVAL', 'ENOTSUP']
+/** Errors that are safe to ignore, because this process cannot have written to such a directory. */
+const ACCESS_ERRORS: readonly unknown[] = ['EACCES', 'EPERM', 'EROFS', 'ERR_ACCESS_DENIED']
+
+/**
+ * Fsyncs a directory, unless the platform does not support that.
+ *
+ * @internal
+ */
+export async function fsyncDirectory(fs: NodeFs, path: string): Promise<void> {
+  // Use a raw descriptor, because Yarn Plug'n'Play does not implement `FileHandle.sync()`.
+  const descriptor = await toPromise<number>((done) => fs.open(path, 'r', done))
+  try {
+    await toPromise((done) => fs.fsync(descriptor, done))
+  } catch (error) {
+    if (!UNSUPPORTED.includes((error as { code?: unknown }).code)) throw error
+  } finally {
+    await toPromise((done) => fs.close(descriptor, done))
+  }
+}
+
+/**
+ * Fsyncs a directory and all its ancestors, along both the given and the symlink-resolved path. A
+ * previous process may have been killed before syncing any of them.
+ *
+ * @internal
+ */
+export async function fsyncPath(fs: NodeFs, location: string): Promise<void> {
+  await fsyncDirectory(fs, location)
+  const paths = [nodePath().resolve(location), await fs.promises.realpath(location)]
+  for (const parent of new Set(paths.flatMap(listParents)))
+    await fsyncDirectory(fs, parent).catch((error: { code?: unknown }) => {
+      if (!ACCESS_ERRORS.includes(error.code)) throw error
+    })
+}
+
+/**
+ * Returns the total size of a directory's files. A file that is deleted concurrently counts as empty.
+ *
+ * @internal
+ */
+export function directoryBytes(fs: NodeFs, location: string): number {
+  return fs
+    .readdirSync(location)
+    .map((name) => fs.statSync(nodePath().resolve(location, name), { throwIfNoEntry: false }))
+    .reduce((sum, file) => sum + (file?.size ?? 0), 0)
+}
+
+function listParents(path: string): readonly string[] {
+  const parent = nodePath().dirname(path)
+  return parent === path ? [] : [parent, ...listParents(parent)]
+}
+
+function nodePath(): NodePath {
+  return builtinModule('node:path') as NodePath
+}
+
+function toPromise<Value = void>(start: (done: Callback<Value>) => void): Promise<Value> {
+  return new Promise((resolve, reject) => {
+    start((error, value) => (error ? reject(error) : resolve(value)))
+  })
+}
