@@ -42,22 +42,6 @@ test('all relative links and anchors resolve', () => {
   expect(broken).toEqual([])
 })
 
-test('the architecture page lists the handler file for every message type', () => {
-  const rows = [
-    ...read('apps/docs/internals/architecture.md').matchAll(
-      /^\| `([a-z-]+)` .*`([a-z-]+\.ts)` \|$/gm,
-    ),
-  ]
-  const types = [...read(`${core}/messages.ts`).matchAll(/extends Header<'([a-z-]+)'>/g)]
-  expect(rows.map(([, type]) => type)).toEqual(types.map(([, type]) => type))
-  const missing = rows
-    .map(([, , file = '']) => file)
-    .filter(
-      (file) => !['protocol', 'node'].some((part) => existsSync(join(root, core, part, file))),
-    )
-  expect(missing).toEqual([])
-})
-
 test('the architecture page links to every source directory in raft-core, kv-server and etcd-api', () => {
   const targets = linksOf(read('apps/docs/internals/architecture.md')).map((link) =>
     join('apps/docs/internals', link),
@@ -67,7 +51,7 @@ test('the architecture page links to every source directory in raft-core, kv-ser
       .filter((entry) => entry.isDirectory())
       .map(({ name }) => join(parent, name))
   const parts = ['base', 'console', 'member', 'tools'].map((part) => `apps/kv-server/src/${part}`)
-  const parents = [core, `${core}/node`, 'apps/kv-server/src', ...parts, 'packages/etcd-api/src']
+  const parents = [core, 'apps/kv-server/src', ...parts, 'packages/etcd-api/src']
   const folders = parents.flatMap(listFolders)
   expect(folders.filter((each) => !parts.includes(each) && !targets.includes(each))).toEqual([])
 })

@@ -2,8 +2,6 @@
  * What a host concludes from another host's report. A replica is created, and deleted, only because of
  * such a report or a call of the application. Raft messages only prompt hosts to exchange reports, so a
  * delayed message can neither destroy a replica nor bring one back.
- *
- * The functions follow the rows of "What a report proves" in the manual's design/groups.md.
  */
 import { formatReplicaId } from '../../shared-transport/replica-id.ts'
 import type { NodeId } from '../../types.ts'
