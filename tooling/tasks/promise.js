@@ -7,9 +7,7 @@ import { readFileSync } from 'node:fs'
 
 // All packages share one version.
 const { version } = JSON.parse(readFileSync('packages/raft-core/package.json', 'utf8'))
-const projects = ['kv-server', 'cluster', 'replica', 'tables', 'embedded', 'backup']
-const filters = [...projects.map((name) => `--project=${name}`), 'test/released-']
-const dataTests = ['node_modules/vitest/vitest.mjs', 'run', ...filters]
+const dataTests = ['node_modules/vitest/vitest.mjs', 'run', 'test/released-']
 const node = (args, env = {}) =>
   execFileSync(process.execPath, args, { stdio: 'inherit', env: { ...process.env, ...env } })
 

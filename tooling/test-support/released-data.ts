@@ -3,7 +3,8 @@
  * gzipped JSON file, so no external tools are needed.
  */
 import { existsSync, readdirSync } from 'node:fs'
-import { mkdir, readdir, readFile, writeFile } from 'node:fs/promises'
+import { mkdir, mkdtemp, readdir, readFile, rm, writeFile } from 'node:fs/promises'
+import { tmpdir } from 'node:os'
 import { dirname, join, relative } from 'node:path'
 import { gunzipSync, gzipSync } from 'node:zlib'
 
@@ -13,18 +14,20 @@ import { gunzipSync, gzipSync } from 'node:zlib'
  */
 export const PROMISED_VERSION: string | undefined = process.env['CORACLE_PROMISE']
 
+/** Base64-encoded file contents by path. */
+export type Files = Readonly<Record<string, string>>
+
 interface Archive {
   /**
    * The values that a test should read back from `files`, recorded when the fixture was created.
    */
   readonly inventory: unknown
-  /** Base64-encoded file contents by path. */
-  readonly files: Readonly<Record<string, string>>
+  readonly files: Files
 }
 
 const EXTENSION = '.json.gz'
 /** Matches LevelDB's diagnostic logs and lock file, which fixtures omit. */
-const USELESS = /\/(?:LOG|LOG\.old|LOCK)$/
+const USELESS = /[/\\](?:LOG|LOG\.old|LOCK)$/
 
 /** A directory with one fixture per release. */
 export class ReleasedData {
@@ -63,10 +66,7 @@ export class ReleasedData {
   async unpack(release: string, { into }: { readonly into: string }): Promise<unknown> {
     const json = gunzipSync(await readFile(this.#fileOf(release))).toString()
     const { inventory, files } = JSON.parse(json) as Archive
-    for (const [path, content] of Object.entries(files)) {
-      await mkdir(dirname(join(into, path)), { recursive: true, mode: 0o700 })
-      await writeFile(join(into, path), content, { encoding: 'base64', mode: 0o600 })
-    }
+    await writeFiles(into, files)
     return inventory
   }
 
@@ -75,7 +75,33 @@ export class ReleasedData {
   }
 }
 
-async function filesIn(directory: string): Promise<Archive['files']> {
+/** Calls `use` with a temporary directory that contains the files. */
+export async function withFiles<Result>(
+  files: Files,
+  use: (directory: string) => Promise<Result>,
+): Promise<Result> {
+  const directory = await mkdtemp(join(tmpdir(), 'released-'))
+  try {
+    await writeFiles(directory, files)
+    return await use(directory)
+  } finally {
+    await rm(directory, { recursive: true, maxRetries: 5 })
+  }
+}
+
+/** Returns the files that `write` leaves in an empty directory. */
+export function filesWrittenBy(write: (directory: string) => Promise<void>): Promise<Files> {
+  return withFiles({}, (directory) => write(directory).then(() => filesIn(directory)))
+}
+
+async function writeFiles(directory: string, files: Files): Promise<void> {
+  for (const [path, content] of Object.entries(files)) {
+    await mkdir(dirname(join(directory, path)), { recursive: true, mode: 0o700 })
+    await writeFile(join(directory, path), content, { encoding: 'base64', mode: 0o600 })
+  }
+}
+
+async function filesIn(directory: string): Promise<Files> {
   const found = await readdir(directory, { recursive: true, withFileTypes: true })
   const paths = found
     .filter((each) => each.isFile())

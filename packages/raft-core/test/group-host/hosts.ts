@@ -10,6 +10,7 @@ import { type StartedNode, startNode } from '../../src/index.ts'
 import { Network, pass, virtualTime } from '../shared-transport/network.ts'
 import { Disk } from '../support/disk.ts'
 import { text } from '../support/messages.ts'
+import { loadDisk, saveDisk } from '../support/saved-disk.ts'
 import { ListMachine, TestStorage } from '../support/world.ts'
 
 export interface Room {
@@ -32,7 +33,7 @@ export class Directory {
     for (const [name, { disk, record }] of this.groups)
       copy.groups.set(name, {
         record,
-        disk: disk && copyDisk(disk),
+        disk: disk && loadDisk(saveDisk(disk)),
       })
     return copy
   }
@@ -70,13 +71,6 @@ export class Directory {
       },
     }
   }
-}
-
-function copyDisk(disk: Disk): Disk {
-  const { hardState, owner, compacted } = disk.load()
-  const copy = Object.assign(new Disk(), { snapshot: disk.snapshot, owner })
-  copy.append({ reset: compacted, entries: disk.entries, hardState })
-  return copy
 }
 
 type Options = Partial<GroupHostOptions<Room>>
