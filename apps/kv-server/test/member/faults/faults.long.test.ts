@@ -3,13 +3,7 @@ import { once } from 'node:events'
 import { connect } from 'node:net'
 import { concurrently } from '@coracle/tooling-test-support'
 import { expect, test } from 'vitest'
-import { listTexts } from '../../support/direct-client.ts'
-import {
-  createCluster,
-  expectAllHold,
-  startCluster,
-  type TestMember,
-} from '../../support/members.ts'
+import { expectAllHold, startCluster, type TestMember } from '../../support/members.ts'
 
 test('a member exits with an error on a disk write failure, without losing acknowledged writes', async () => {
   // Limit the file size to 2 MiB.
@@ -71,18 +65,4 @@ test('rejects an invalid protocol on the client port without affecting other con
     await once(socket, 'close')
   }
   await member.client.put('a', 'b')
-})
-
-test('rejects a member with a different cluster token without affecting the cluster', async () => {
-  const token = (memberIndex: number) => ({
-    flags: memberIndex === 2 ? ['--initial-cluster-token=wrong'] : [],
-  })
-  await using cluster = await createCluster({ options: token })
-  const [one, two, outsider] = cluster.members as [TestMember, TestMember, TestMember]
-  await Promise.all([one.ready(), two.ready()])
-  await one.client.put('a', 'b')
-  const { fields } = await one.logged(({ msg }) => msg === 'connection refused')
-  expect(String(fields['why'])).toContain('wrong cluster')
-  expect(outsider.log.map(({ msg }) => msg)).not.toContain('ready to serve client requests')
-  expect(await listTexts(two.client, 'a')).toEqual(new Map([['a', 'b']]))
 })

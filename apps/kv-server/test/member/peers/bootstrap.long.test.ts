@@ -79,6 +79,20 @@ test('a member does not bootstrap if a listed peer belongs to another cluster', 
   await expectThreeVoters([single.start(), early, late], new Map())
 })
 
+test('rejects a member with a different cluster token without affecting the cluster', async () => {
+  await using cluster = await createStoppedCluster()
+  const [one, two, outsider] = cluster.members as Three
+  // If the cluster already existed, the outsider would wait without opening a Raft connection.
+  await logged(outsider.start({ flags: ['--initial-cluster-token=wrong'] }), 'started member')
+  await Promise.all([one.restart(), two.restart()])
+  await one.client.put('key', 'acknowledged')
+  await one.logged(
+    ({ msg, text }) => msg === 'connection refused' && text.includes('wrong cluster'),
+  )
+  expect(outsider.logText()).not.toContain('ready to serve client requests')
+  await expectAllHold([one, two], 'key', DATA)
+})
+
 test.each([[[]], [['--auto-join']]])(
   'a cluster can be rebuilt one member at a time with a new token %j',
   async (flags) => {
