@@ -32,27 +32,36 @@ test.each<[string, (sample: number) => number]>([
   expect(isGrowing('timers', valueAt)).toBe(false)
 })
 
-test('a heap summary counts classes, types and timers, and omits compiled code', () => {
+test('a heap summary counts classes, types and scheduled timers, and omits compiled code', () => {
   const summary = summarizeHeap({
     snapshot: {
       meta: {
-        node_fields: ['type', 'name', 'self_size'],
+        node_fields: ['type', 'name', 'self_size', 'edge_count'],
+        edge_fields: ['name_or_index', 'to_node'],
         node_types: [['object', 'string', 'code']],
       },
     },
     nodes: [
-      [0, 0, 1],
-      [0, 0, 2],
-      [0, 1, 4],
-      [1, 0, 8],
-      [2, 0, 16],
+      [2, 3, 16, 1],
+      [0, 1, 4, 1],
+      [0, 1, 32, 1],
+      [0, 0, 1, 0],
+      [0, 0, 2, 0],
+      [1, 0, 8, 0],
     ].flat(),
-    strings: ['Watcher', 'Timeout'],
+    // Only the first timer is linked to another timer.
+    edges: [
+      [0, 0],
+      [2, 8],
+      [2, 0],
+    ].flat(),
+    strings: ['Watcher', 'Timeout', '_idleNext', 'other'],
   })
   expect(summary).toEqual({
     'objects: Watcher': 2,
     'objects: (string)': 1,
     timers: 1,
-    'heap bytes': 15,
+    'objects: Timeout': 1,
+    'heap bytes': 47,
   })
 })
