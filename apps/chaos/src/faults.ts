@@ -181,12 +181,30 @@ async function stopOne({ cluster, random, report }: FaultContext): Promise<void>
   member.start()
 }
 
+/** Returns the steps of a rolling upgrade, a rollback and a second upgrade. */
+export function upgradeSteps<Kind extends Target>(
+  { cluster, random }: FaultContext<Kind>,
+  earlierProgram: string | null,
+  change: (
+    member: Kind['members'][number],
+    program: string | undefined,
+    context: FaultContext<Kind>,
+  ) => Promise<void>,
+): Fault<FaultContext<Kind>>[] {
+  const programs = earlierProgram === null ? [] : [undefined, earlierProgram, undefined]
+  return programs.flatMap((program) =>
+    random
+      .shuffled(cluster.members)
+      .map((member) => (context: FaultContext<Kind>) => change(member, program, context)),
+  )
+}
+
 /**
  * Restarts one member on the earlier release's `program`, or on the current version. The member is
  * sometimes killed, so that one release replays the log that the other has written.
  */
 export async function changeRelease(
-  member: Member,
+  member: SupervisedMember,
   program: string | undefined,
   { random, report }: FaultContext,
 ): Promise<void> {
@@ -227,14 +245,19 @@ export async function leaveBehind({ cluster, random, report }: FaultContext): Pr
   report.log(`${victim.name} isolated until the others have compacted their logs`)
   const ways = cutOff(cluster, victim, others)
   await setTimeout(SILENCE_MS)
-  for (const member of others)
+  await compactLogs(others)
+  for (const heal of ways) heal()
+  report.log('network healed')
+}
+
+/** Makes the members discard the entries that an absent member needs next. */
+export async function compactLogs(members: readonly SupervisedMember[]): Promise<void> {
+  for (const member of members)
     await until(`${member.name} has compacted its log`, async () => {
       await Promise.all(Array.from({ length: KEPT_ENTRIES }, () => member.client.put('ahead', '')))
       await member.compactLog(30_000)
       return true
     })
-  for (const heal of ways) heal()
-  report.log('network healed')
 }
 
 async function cutBetweenTwo({ cluster, random, report }: FaultContext): Promise<void> {

@@ -14,7 +14,7 @@ Exits with code 1 if an invariant is violated.
 
   pnpm chaos --minutes 60
 
-  --minutes N           duration of fault injection (default: 1)
+  --minutes N           duration of the random faults (default: 1)
   --seed N              seed for the fault sequence (default: random)
   --members N           cluster size, 3 or 5 (default: 3)
   --priorities          assign different leader priorities, including 0
@@ -26,7 +26,8 @@ Exits with code 1 if an invariant is violated.
                         creates, moves and deletes groups, and checks linearizability in each
   --only TEXT           inject only faults whose name contains TEXT, e.g. "replaced"
   --other FILE          run a different server version on the first member
-  --upgrade-from FILE   start on an earlier release, then upgrade, roll back and upgrade again`
+  --upgrade-from FILE   start on an earlier release, then upgrade, roll back and upgrade again; FILE is its
+                        apps/kv-server/dist/main.js or, with --store, apps/chaos/dist/store-service.js`
 
 /** An interrupted run still prints its summary. */
 const interruption = new AbortController()
@@ -91,22 +92,19 @@ function parse(): RunOptions | null {
       '--embedded must be main, worker or mixed, without --other or --upgrade-from',
     )
   const hasGroups = values.groups !== undefined
-  if (hasGroups && values.store !== undefined)
-    throw new RangeError('--groups cannot be combined with --store')
+  if (hasGroups && (values.store !== undefined || earlier))
+    throw new RangeError('--groups cannot be combined with --store or --upgrade-from')
   const transport = values.groups ?? values.store
   const store = TRANSPORTS.find((name) => name === transport) ?? null
-  if (
-    transport !== undefined &&
-    (store === null || embedded || values.priorities || other || earlier)
-  )
+  if (transport !== undefined && (store === null || embedded || values.priorities || other))
     throw new RangeError(
-      `${hasGroups ? '--groups' : '--store'} must be tcp or grpc, without --embedded, --priorities, --other or --upgrade-from`,
+      `${hasGroups ? '--groups' : '--store'} must be tcp or grpc, without --embedded, --priorities or --other`,
     )
   return {
     embedded,
     store,
     hasGroups,
-    seconds: 60 * numberIn('minutes', values.minutes, (value) => value > 0),
+    seconds: 60 * numberIn('minutes', values.minutes, (value) => value >= 0),
     seed: numberIn('seed', values.seed, (value) => Number.isSafeInteger(value) && value >= 0),
     size: numberIn('members', values.members, (value) => value === 3 || value === 5),
     hasPriorities: values.priorities,

@@ -60,7 +60,6 @@ export class Member extends SupervisedMember {
     await this.client.defragment({ timeoutMs })
   }
 
-  /** Switches to another server executable on the next start. Default: the current version. */
   install(program?: string): void {
     this.product = coracle(program)
   }

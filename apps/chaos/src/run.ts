@@ -15,6 +15,7 @@ import {
   restoreElsewhere,
   SERVER_COMBINATIONS,
   type ServerContext,
+  upgradeSteps,
 } from './faults.ts'
 import { newGroupWorkload } from './groups/workload.ts'
 import { expectBurstsEverywhere } from './load/bursts.ts'
@@ -33,7 +34,9 @@ import { type Report, Violation } from './report.ts'
 import { expectGivenBack, type Resources, resourcesOf } from './resources.ts'
 import { startStoreCluster, type TransportName } from './store/cluster.ts'
 import { replaceInOneChange, STORE_COMBINATIONS } from './store/faults.ts'
+import { newInsertWorkload } from './store/inserts.ts'
 import { newLockWorkload } from './store/locks.ts'
+import { changeStoreRelease } from './store/upgrade.ts'
 import { finishes, until, WaitTimeout } from './until.ts'
 
 export interface RunOptions extends ClusterOptions {
@@ -64,7 +67,7 @@ interface Scenario<Context> {
 
 /** Runs until the time limit or the first violation, which is recorded in `report`. */
 export async function run(options: RunOptions, report: Report): Promise<void> {
-  const { store, hasGroups, size, seed } = options
+  const { store, hasGroups, size, seed, earlierProgram } = options
   const random = randomFrom(seed)
   if (store === null) {
     await using cluster = await startCluster(options, report)
@@ -85,15 +88,23 @@ export async function run(options: RunOptions, report: Report): Promise<void> {
       await groups.compareMembers()
     })
   } else {
-    await using cluster = await startStoreCluster('store', store, size, report)
+    await using cluster = await startStoreCluster('store', store, size, report, earlierProgram)
     const context = { cluster, report, random }
     const locks = newLockWorkload(cluster, report)
+    const inserts = newInsertWorkload(cluster, report)
     await supervise(context, () =>
       loadUnderFaults(context, options, {
         combinations: STORE_COMBINATIONS,
-        finalFaults: [leaveBehind, replaceInOneChange],
-        workloads: (_, signal) => [locks.run(signal)],
-        expectProgress: () => locks.expectProgress(),
+        // Upgrades force snapshot transfers themselves, and a replacement would discard the other release's data.
+        finalFaults: earlierProgram === null ? [leaveBehind, replaceInOneChange] : [],
+        upgrades: upgradeSteps(context, earlierProgram, (member, program) =>
+          changeStoreRelease(member, program, inserts, context),
+        ),
+        workloads: (_, signal) => [locks.run(signal), inserts.run(signal)],
+        async expectProgress() {
+          await locks.expectProgress()
+          for (const member of cluster.members) await inserts.expectAllOn(member)
+        },
       }),
     )
   }
@@ -118,17 +129,10 @@ async function testServers(context: ServerContext, options: RunOptions): Promise
   const levels = new Map<Member, Resources>()
   for (const member of cluster.members)
     levels.set(member, await until('resources are measured', () => resourcesOf(member)))
-  // Upgrade, roll back, and upgrade again.
-  const { earlierProgram } = options
-  const programs = earlierProgram === null ? [] : [undefined, earlierProgram, undefined]
   await loadUnderFaults(context, options, {
     combinations: cluster.isEmbedded ? EMBEDDED_COMBINATIONS : SERVER_COMBINATIONS,
     finalFaults: [leaveBehind],
-    upgrades: programs.flatMap((program) =>
-      random
-        .shuffled(cluster.members)
-        .map((member) => () => changeRelease(member, program, context)),
-    ),
+    upgrades: upgradeSteps(context, options.earlierProgram, changeRelease),
     workloads: (checker, signal) => [
       rewriteObjects(cluster, report, signal),
       catchUpRepeatedly(cluster, history, report, signal),

@@ -23,6 +23,7 @@ export abstract class SupervisedMember extends Member {
   readonly #report: Report
   /** The process that is expected to be running, or null after a deliberate stop. */
   #mustRun: Child | null = null
+  #installedSnapshots = 0
 
   constructor(product: Product, cluster: ClusterPlan, plan: MemberPlan, report: Report) {
     super(product, cluster, plan)
@@ -31,6 +32,14 @@ export abstract class SupervisedMember extends Member {
 
   /** Takes a snapshot, and discards all but the most recent log entries. */
   abstract compactLog(timeoutMs: number): Promise<void>
+
+  /** Switches to another release's program on the next start. Default: the current version. */
+  abstract install(program?: string): void
+
+  /** Counts the snapshots from leaders, across restarts. */
+  get installedSnapshots(): number {
+    return this.#installedSnapshots
+  }
 
   override start(options: StartOptions = {}): this {
     super.start({
@@ -43,7 +52,10 @@ export abstract class SupervisedMember extends Member {
           type === 'worker-thread-blocked'
         )
           this.#report.count(`${type} events`)
-        if (line.msg === TRANSFERRED) this.#report.count('snapshots installed from a leader')
+        if (line.msg === TRANSFERRED) {
+          this.#installedSnapshots += 1
+          this.#report.count('snapshots installed from a leader')
+        }
         options.onLine?.(line)
       },
     })

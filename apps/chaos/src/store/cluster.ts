@@ -24,6 +24,7 @@ export async function startStoreCluster(
   transport: TransportName,
   size: number,
   report: Report,
+  earlierProgram: string | null = null,
 ): Promise<StoreCluster> {
   const directory = await mkdtemp(join(tmpdir(), 'coracle-chaos-'))
   const flags = [...SNAPSHOT_FLAGS, `--transport=${transport}`]
@@ -37,7 +38,10 @@ export async function startStoreCluster(
       return new StoreMember({ service, cluster, plan, listenPort, links, report })
     }),
   )
-  for (const member of members) member.start()
+  for (const member of members) {
+    if (earlierProgram !== null) member.install(earlierProgram)
+    member.start()
+  }
   const clientOf = (index: number): StoreClient => (members[index] as StoreMember).client
   return {
     members,

@@ -1,6 +1,6 @@
 import { fileURLToPath } from 'node:url'
 import type { Peer } from '@coracle/raft-core'
-import type { ClusterPlan, Links, MemberPlan } from '@coracle/tooling-processes'
+import type { ClusterPlan, Links, MemberPlan, Product } from '@coracle/tooling-processes'
 import type { Report } from '../report.ts'
 import { SupervisedMember } from '../supervised-member.ts'
 import { StoreClient } from './client.ts'
@@ -30,12 +30,7 @@ export class StoreMember extends SupervisedMember {
 
   constructor(options: StoreMemberOptions) {
     const { service, cluster, plan, report } = options
-    // The path is relative to the build directory.
-    const command = [
-      process.execPath,
-      fileURLToPath(new URL(`${service}-service.js`, import.meta.url)),
-    ]
-    super({ name: service, command, isDetached: true }, cluster, plan, report)
+    super(productOf(service), cluster, plan, report)
     this.#options = options
     this.#peers = cluster.members.map(peerOf)
   }
@@ -69,9 +64,22 @@ export class StoreMember extends SupervisedMember {
     this.start()
   }
 
+  install(program?: string): void {
+    this.product = productOf(this.#options.service, program)
+  }
+
   async compactLog(timeoutMs: number): Promise<void> {
     await this.client.call('snapshot', [], timeoutMs)
   }
+}
+
+export function currentProgram(service: Service): string {
+  // The path is relative to the build directory.
+  return fileURLToPath(new URL(`${service}-service.js`, import.meta.url))
+}
+
+function productOf(service: Service, program = currentProgram(service)): Product {
+  return { name: service, command: [process.execPath, program], isDetached: true }
 }
 
 function peerOf({ name, peerPort }: MemberPlan): Peer {
