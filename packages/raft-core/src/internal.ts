@@ -16,7 +16,7 @@ export { ApplyMonitor, noteRestored } from './contracts/state-machine-mistakes.t
 export { recognizeCopies } from './copies.ts'
 export { checkResults, withEntries } from './node/applier.ts'
 export { checkStateMachine, checkWaiting, warnUnknownCallOptions } from './node/arguments.ts'
-export { awaitReplay } from './node/startup/await-replay.ts'
+export { awaitReplay } from './node/await-replay.ts'
 export { START_OPTIONS } from './node/node.ts'
 export { nodeWarnings, type Report } from './node/warnings/node-warnings.ts'
 export { leadsIn } from './node/run-while-leader.ts'
@@ -31,7 +31,7 @@ export { statusMetrics } from './node/metrics/status-metrics.ts'
 export { findBackupKind, wrongBackupError } from './node/backup/backup-kind.ts'
 export { importSnapshot } from './node/offline/bootstrap-from-state.ts'
 export { commitFirstCommands } from './node/offline/first-commands.ts'
-export { inspectState } from './node/startup/inspect-state.ts'
+export { inspectState } from './node/snapshots/inspect-state.ts'
 export {
   checkStateOwner,
   findMissingSafeguard,

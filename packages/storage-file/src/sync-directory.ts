@@ -1,4 +1,5 @@
 import * as fs from 'node:fs'
+import nodePath from 'node:path'
 import { fsyncDirectory, fsyncPath } from '@coracle/raft-core/internal'
 
 /**
@@ -16,5 +17,5 @@ export function syncDirectory(path: string): Promise<void> {
  * @internal
  */
 export function syncPath(location: string): Promise<void> {
-  return fsyncPath(fs, location)
+  return fsyncPath(fs, nodePath, location)
 }

@@ -1,6 +1,6 @@
 import * as fs from 'node:fs'
 import { mkdir, readdir, stat } from 'node:fs/promises'
-import { join } from 'node:path'
+import nodePath, { join } from 'node:path'
 import { StorageError } from '@coracle/raft-core'
 import {
   corruptionError,
@@ -105,7 +105,7 @@ async function openLocked(
       bytesOnDisk: fileSystem.totalBytes,
     })
     // Sync after opening, or a power loss could resurrect log files that LevelDB just deleted.
-    if (fsync) await attempt(location, () => fsyncPath(fs, location))
+    if (fsync) await attempt(location, () => fsyncPath(fs, nodePath, location))
     const wasInterrupted = names.includes(INITIALIZING_FILE)
     const isNew = !(await checkFormat(database, options))
     if (isNew) {

@@ -2,7 +2,7 @@
 import fs from 'node:fs'
 import { syncBuiltinESMExports } from 'node:module'
 import { tmpdir } from 'node:os'
-import { dirname, join } from 'node:path'
+import nodePath, { dirname, join } from 'node:path'
 import { fsyncPath } from '@coracle/raft-core/internal'
 import { afterEach, expect, onTestFinished, test, vi } from 'vitest'
 import { syncDirectory } from '../src/index.ts'
@@ -75,7 +75,7 @@ test('the ancestors of a data directory are synced, on both sides of a symbolic 
   fs.mkdirSync(dirname(link))
   fs.symlinkSync(data, link)
   const synced = watchSyncs()
-  await fsyncPath(fs, link)
+  await fsyncPath(fs, nodePath, link)
   for (const path of [link, join(root, 'links'), join(root, 'real'), root, dirname(root)])
     expect(synced).toContain(fs.statSync(path, { bigint: true }).ino)
 })
@@ -85,13 +85,13 @@ test.each(['EACCES', 'EROFS', 'ERR_ACCESS_DENIED'])(
   async (code) => {
     const { root, data } = createNestedDirectory()
     watchSyncs({ path: root, code })
-    await fsyncPath(fs, data)
-    await expect(fsyncPath(fs, root)).rejects.toMatchObject({ code })
+    await fsyncPath(fs, nodePath, data)
+    await expect(fsyncPath(fs, nodePath, root)).rejects.toMatchObject({ code })
   },
 )
 
 test('an I/O error of an ancestor is propagated', async () => {
   const { root, data } = createNestedDirectory()
   watchSyncs({ path: root, code: 'EIO' })
-  await expect(fsyncPath(fs, data)).rejects.toMatchObject({ code: 'EIO' })
+  await expect(fsyncPath(fs, nodePath, data)).rejects.toMatchObject({ code: 'EIO' })
 })

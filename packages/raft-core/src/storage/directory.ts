@@ -1,5 +1,4 @@
-/** Directory operations of the storage adapters. They pass `node:fs`, because raft-core has no I/O of its own. */
-import { builtinModule } from '../builtin.ts'
+/** Directory operations of the storage adapters. They pass Node's modules, because raft-core has no I/O of its own. */
 
 type Callback<Value> = (error: Error | null, value: Value) => void
 
@@ -45,10 +44,10 @@ export async function fsyncDirectory(fs: NodeFs, path: string): Promise<void> {
  *
  * @internal
  */
-export async function fsyncPath(fs: NodeFs, location: string): Promise<void> {
+export async function fsyncPath(fs: NodeFs, path: NodePath, location: string): Promise<void> {
   await fsyncDirectory(fs, location)
-  const paths = [nodePath().resolve(location), await fs.promises.realpath(location)]
-  for (const parent of new Set(paths.flatMap(listParents)))
+  const paths = [path.resolve(location), await fs.promises.realpath(location)]
+  for (const parent of new Set(paths.flatMap((each) => listParents(path, each))))
     await fsyncDirectory(fs, parent).catch((error: { code?: unknown }) => {
       if (!ACCESS_ERRORS.includes(error.code)) throw error
     })
@@ -62,17 +61,13 @@ export async function fsyncPath(fs: NodeFs, location: string): Promise<void> {
 export function directoryBytes(fs: NodeFs, location: string): number {
   return fs
     .readdirSync(location)
-    .map((name) => fs.statSync(nodePath().resolve(location, name), { throwIfNoEntry: false }))
+    .map((name) => fs.statSync(`${location}/${name}`, { throwIfNoEntry: false }))
     .reduce((sum, file) => sum + (file?.size ?? 0), 0)
 }
 
-function listParents(path: string): readonly string[] {
-  const parent = nodePath().dirname(path)
-  return parent === path ? [] : [parent, ...listParents(parent)]
-}
-
-function nodePath(): NodePath {
-  return builtinModule('node:path') as NodePath
+function listParents(path: NodePath, location: string): readonly string[] {
+  const parent = path.dirname(location)
+  return parent === location ? [] : [parent, ...listParents(path, parent)]
 }
 
 function toPromise<Value = void>(start: (done: Callback<Value>) => void): Promise<Value> {

@@ -1,5 +1,5 @@
 import { describe, expect, test, vi } from 'vitest'
-import { inspectState } from '../../src/node/startup/inspect-state.ts'
+import { inspectState } from '../../src/node/snapshots/inspect-state.ts'
 import { recoverCluster } from '../../src/node/offline/recover-cluster.ts'
 import { DurableListMachine } from '../support/durable-machine.ts'
 import { text, voters } from '../support/messages.ts'

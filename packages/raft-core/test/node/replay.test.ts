@@ -1,6 +1,6 @@
 import { expect, test, vi } from 'vitest'
 import { RaftError } from '../../src/errors.ts'
-import { awaitReplay } from '../../src/node/startup/await-replay.ts'
+import { awaitReplay } from '../../src/node/await-replay.ts'
 import type { Entry } from '../../src/types.ts'
 import { text } from '../support/messages.ts'
 import { ListMachine, watchOutcome, World } from '../support/world.ts'

@@ -1,6 +1,6 @@
 import { describe, expect, test } from 'vitest'
 import { bootstrapFromState } from '../../src/node/offline/bootstrap-from-state.ts'
-import { openState } from '../../src/node/startup/inspect-state.ts'
+import { openState } from '../../src/node/snapshots/inspect-state.ts'
 import { ORIGIN } from '../../src/types.ts'
 import { Disk } from '../support/disk.ts'
 import { read, text, voters } from '../support/messages.ts'

@@ -24,7 +24,7 @@ import { warnUnknownOptions } from '../../warnings.ts'
 import { wrapStorage } from '../../wrap.ts'
 import { checkStorage, idFrom, peersFrom } from '../arguments.ts'
 import { createFirstEntries, type FirstCommands } from './first-commands.ts'
-import { checkNoGap, openState } from '../startup/inspect-state.ts'
+import { checkNoGap, openState } from '../snapshots/inspect-state.ts'
 import { checkOwner } from '../startup/owner.ts'
 import { indexOf } from '../snapshots/state-snapshots.ts'
 

@@ -1,6 +1,6 @@
-import { RaftError } from '../../errors.ts'
-import type { RaftNode } from '../node.ts'
-import type { Waiting } from '../requests.ts'
+import { RaftError } from '../errors.ts'
+import type { RaftNode } from './node.ts'
+import type { Waiting } from './requests.ts'
 
 /**
  * Resolves once a restarted node has applied its log up to the persisted commit index, or has

@@ -7,12 +7,12 @@ import type { StateMachine } from '../../contracts/state-machine.ts'
 import type { Stored } from '../../contracts/storage.ts'
 import { RaftError } from '../../errors.ts'
 import type { SnapshotMeta } from '../../types.ts'
-import { findMissingSafeguard } from './owner.ts'
-import { durableAdapter } from '../snapshots/durable-state.ts'
-import { memoryAdapter } from '../snapshots/memory-state.ts'
-import { indexOf, type Inspection, type StateAdapter } from '../snapshots/state-snapshots.ts'
-import { syncedAdapter } from '../snapshots/synced-state.ts'
-import { isSynced } from '../snapshots/sync-point.ts'
+import { findMissingSafeguard } from '../startup/owner.ts'
+import { durableAdapter } from './durable-state.ts'
+import { memoryAdapter } from './memory-state.ts'
+import { indexOf, type Inspection, type StateAdapter } from './state-snapshots.ts'
+import { syncedAdapter } from './synced-state.ts'
+import { isSynced } from './sync-point.ts'
 
 /** @internal */
 export interface InspectedState<Result> {
