@@ -3,9 +3,9 @@ import { createServer, type RequestListener } from 'node:http'
 import type { AddressInfo } from 'node:net'
 import { Readable } from 'node:stream'
 import { onTestFinished } from 'vitest'
-import { resolveS3, type Variables } from '../src/store/s3-settings.ts'
+import { resolveS3 } from '../src/store/s3-settings.ts'
 import { s3Store } from '../src/store/s3.ts'
-import type { ListOptions, Store, StoredFile } from '../src/store/store.ts'
+import type { ListOptions, Store, StoredFile, Variables } from '../src/store/store.ts'
 import { NEVER } from './support.ts'
 
 export const STATIC_KEYS = { AWS_ACCESS_KEY_ID: 'static', AWS_SECRET_ACCESS_KEY: 'secret' }

@@ -5,9 +5,9 @@
 import { homedir } from 'node:os'
 import { describe } from '../base/error.ts'
 import { directoryStore } from '../store/directory.ts'
-import { isS3Address, resolveS3, unquote, type Variables } from '../store/s3-settings.ts'
+import { isS3Address, resolveS3, unquote } from '../store/s3-settings.ts'
 import { s3Store } from '../store/s3.ts'
-import type { Store } from '../store/store.ts'
+import type { Store, Variables } from '../store/store.ts'
 import { parseName } from './names.ts'
 
 interface StoreOptions {

@@ -1,8 +1,7 @@
 /** Builds S3 client settings from an s3:// URL and the AWS environment variables. */
 import type { S3ClientConfig } from '@aws-sdk/client-s3'
 import { BackupError } from '../base/error.ts'
-
-export type Variables = Readonly<Record<string, string | undefined>>
+import type { Variables } from './store.ts'
 
 export interface S3Settings {
   readonly bucket: string

@@ -1,6 +1,9 @@
 /** Storage backend interface for archives. */
 import type { Chunks } from '../base/bytes.ts'
 
+// Not in s3-settings.ts, because the public types must compile without the optional AWS SDK.
+export type Variables = Readonly<Record<string, string | undefined>>
+
 export interface StoredFile {
   /** Slash-separated path relative to the store's root. */
   readonly name: string
