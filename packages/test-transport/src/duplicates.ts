@@ -35,7 +35,9 @@ export function testDuplicates(create: (options: TestOptions) => TestNode['trans
     test('tries every address of a list, also for a group of a shared transport', async () => {
       const { address } = await startTestNode(create, 'a')
       const unusable = `invalid,${await vacantAddress()}`
-      const group = sharedTransport(createCopy()).group('room')
+      const network = sharedTransport(createCopy())
+      await network.start()
+      const group = network.group('room')
       expect(await group.isRunningAt?.(unusable)).toBe(false)
       expect(await group.isRunningAt?.(`${unusable},${address}`)).toBe(true)
     })

@@ -69,7 +69,12 @@ export function welcomeMetadata(
 /**
  * Validates the handshake. Returns the client's node id, or an Error if the call must be rejected.
  */
-export function readHello(metadata: Metadata, cluster: string, id: NodeId): NodeId | Error {
+export function readHello(
+  metadata: Metadata,
+  cluster: string,
+  id: NodeId,
+  incarnation?: string,
+): NodeId | Error {
   const version = text(metadata, KEYS.version)
   const from = text(metadata, KEYS.from)
   const to = text(metadata, KEYS.to)
@@ -86,6 +91,9 @@ export function readHello(metadata: Metadata, cluster: string, id: NodeId): Node
       `wrong cluster: node ${from} belongs to ${theirs}, but node ${id} to ${cluster}`,
     )
   if (to !== id) return new Error(`wrong node: the peer wants to reach ${to}, this is ${id}`)
+  if (from === id && readIncarnation(metadata) === incarnation)
+    return new Error('the transport has called itself')
+  // `isRunningAt` recognizes a duplicate by the end of this message.
   if (from === id)
     return new Error(`duplicate node id: the peer claims to be ${id}, which is this node`)
   return from

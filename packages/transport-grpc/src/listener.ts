@@ -105,7 +105,7 @@ export class Listener {
       this.report(remote, message)
       call.emit('error', { code: status.FAILED_PRECONDITION, details: message })
     }
-    const peer = readHello(call.metadata, cluster, id)
+    const peer = readHello(call.metadata, cluster, id, this.#options.incarnation)
     if (peer instanceof Error) return reject(peer)
     const handlers = this.#calls.admit({ id: peer, remote, checkHost: this.#hostCheck(call) })
     if (handlers instanceof Error) return reject(handlers)

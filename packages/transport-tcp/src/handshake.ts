@@ -106,12 +106,20 @@ export function agreedVersion(hello: Hello): number {
 }
 
 /** Validates a handshake request. Returns the rejection reason, or null if it is valid. */
-export function findRejection(hello: Hello, cluster: string, id: NodeId): string | null {
+export function findRejection(
+  hello: Hello,
+  cluster: string,
+  id: NodeId,
+  incarnation?: string,
+): string | null {
   if (hello.minVersion > MAX_VERSION || hello.maxVersion < MIN_VERSION)
     return `no common protocol version: the peer supports ${hello.minVersion} to ${hello.maxVersion}, this node ${MIN_VERSION} to ${MAX_VERSION}`
   if (hello.cluster !== cluster)
     return `wrong cluster: node ${hello.from} belongs to ${hello.cluster}, but node ${id} to ${cluster}`
   if (hello.to !== id) return `wrong node: the peer wants to reach ${hello.to}, this is ${id}`
+  if (hello.from === id && incarnation !== undefined && hello.incarnation === incarnation)
+    return 'the transport has called itself'
+  // `isRunningAt` recognizes a duplicate by the end of this message.
   if (hello.from === id) return `duplicate node id: the peer claims to be ${id}, which is this node`
   return null
 }

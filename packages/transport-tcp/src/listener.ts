@@ -207,7 +207,7 @@ export class Listener {
   /** Replies to the handshake. Returns whether the connection is accepted. */
   #reply(connection: Connection, hello: Hello, caller: Caller): boolean {
     const { id, cluster, maxMessageBytes } = this.#options
-    const mismatch = findRejection(hello, cluster, id)
+    const mismatch = findRejection(hello, cluster, id, this.#options.incarnation)
     const handlers = mismatch === null ? this.#observers.admit(caller) : new Error(mismatch)
     const refused = handlers instanceof Error ? handlers.message : null
     const version = agreedVersion(hello)

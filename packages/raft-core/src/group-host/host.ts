@@ -102,8 +102,7 @@ export class Host<Group extends HostedGroup> implements HostContext<Group> {
     const rollbacks = this.#rollbacks
     try {
       if (rollbacks.rollback !== undefined) throw rollbackError(this.id, rollbacks.rollback)
-      const address = rollbacks.address ?? (await findAddress(this.disk, groups))
-      await checkNotCopy(this.options.transport, this.id, address)
+      await this.#checkNotCopy(groups)
       rollbacks.address = this.#peers.length > 1 ? this.#self.address : undefined
       if (rollbacks.isOldCopy)
         this.warn(this.options.allowRollback === true ? REBUILDS_ALWAYS : REBUILDS)
@@ -215,6 +214,14 @@ export class Host<Group extends HostedGroup> implements HostContext<Group> {
       setMembers: (name, request) => this.moves.serve(name, request),
       positions: async (_, names) => names.map((name) => this.replicas.positionOf(name)),
     }
+  }
+
+  /** A group can still have an earlier address than the record, and releases before 0.11 recorded none. */
+  async #checkNotCopy(groups: readonly CatalogEntry[]): Promise<void> {
+    const { transport } = this.options
+    if (transport.isRunningAt === undefined) return
+    const addresses = new Set([this.#rollbacks.address, await findAddress(this.disk, groups)])
+    await Promise.all(Array.from(addresses, (address) => checkNotCopy(transport, this.id, address)))
   }
 
   #check(): void {

@@ -88,6 +88,8 @@ export class GroupTransport implements Transport, Closable {
   }
 
   async isRunningAt(address: string): Promise<boolean> {
+    // A host has checked its whole directory.
+    if (this.generation !== null) return false
     return (await this.#shared.transport.isRunningAt?.(address)) ?? false
   }
 

@@ -19,8 +19,8 @@ export class DuplicateProbe {
   readonly #call: CallSelf
   readonly #timers: Pick<Environment, 'every'>
   readonly #stopped: AbortSignal
-  /** The groups of a shared transport all ask for the same address. */
-  readonly #pending = new Map<string, Promise<boolean>>()
+  /** The groups of a shared transport all ask for the same address, so only the first one waits. */
+  readonly #probes = new Map<string, Promise<boolean>>()
 
   constructor(call: CallSelf, timers: Pick<Environment, 'every'>, stopped: AbortSignal) {
     this.#call = call
@@ -29,12 +29,13 @@ export class DuplicateProbe {
   }
 
   /** `address` may be a list that is separated by commas. */
-  finds(address: string): Promise<boolean> {
-    const probe =
-      this.#pending.get(address) ??
-      this.#probe(address).finally(() => this.#pending.delete(address))
-    this.#pending.set(address, probe)
-    return probe
+  async finds(address: string): Promise<boolean> {
+    const probe = this.#probes.get(address) ?? this.#probe(address)
+    this.#probes.set(address, probe)
+    const isFound = await probe
+    // The caller may try again once the duplicate has stopped.
+    if (isFound) this.#probes.delete(address)
+    return isFound
   }
 
   async #probe(address: string): Promise<boolean> {

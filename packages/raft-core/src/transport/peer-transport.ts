@@ -163,9 +163,7 @@ class PeerTransport<Tls extends PeerTls> implements NetworkTransport<Tls> {
   }
 
   async isRunningAt(address: string): Promise<boolean> {
-    if (this.#inbound !== null || this.#duplicates === undefined) return false
-    // If the transport has started in the meantime, the response may be its own.
-    return (await this.#duplicates.finds(address)) && this.#inbound === null
+    return (await this.#duplicates?.finds(address)) ?? false
   }
 
   async start(handlers: TransportHandlers): Promise<void> {

@@ -158,12 +158,13 @@ describe('hosts at new addresses', () => {
     },
   )
 
-  test('look for the original at its latest address, which its groups may lack', async () => {
+  test('look for the original at their latest address, and at the one in their groups', async () => {
     const hosts = await startWithRoom()
     await hosts.stop('abc')
     await startCopy(hosts, 'nowhere')
     await hosts.stop('a')
     await expect(startCopy(hosts, 'new-a')).rejects.toThrow('already running at "new-a"')
+    await expect(startCopy(hosts, 'a')).rejects.toThrow('already running at "a"')
   })
 
   test('use the stored addresses of the hosts that their peers omit', async () => {

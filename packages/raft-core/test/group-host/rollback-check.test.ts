@@ -293,6 +293,16 @@ describe('a restored process', () => {
     expect(b.sendTo(a)).toBe(EVIDENCE)
   })
 
+  test('believes a restored witness if release 0.10 wrote its directory', async () => {
+    const { a, b, copies } = await restoreTwice()
+    const { id, runs, peers, accepted } = JSON.parse(copies.a.record!)
+    copies.a.record = JSON.stringify({ id, runs, peers, accepted })
+    await restore(b, b.directory)
+    await restore(a, copies.a, false)
+    a.sendTo(b)
+    expect(b.sendTo(a)).toBe(EVIDENCE)
+  })
+
   test('detects a rollback from the shorter stamp of release 0.10', async () => {
     const { a, b, copies } = await restoreTwice()
     await restore(a, copies.a, false)

@@ -27,6 +27,8 @@ interface ProcessRecord {
   readonly accepted?: readonly (readonly [NodeId, WriteCount])[]
   /** The peers whose counts come from a restored copy, and have not been confirmed since. */
   readonly copied?: readonly NodeId[]
+  /** True since a restore. Releases before 0.11 drop this field, because their tokens have no timeline. */
+  readonly hasTimeline?: boolean
   /** The evidence of a rollback. It is stored, because the witness may be down at the next start. */
   readonly rollback?: string | undefined
   readonly address?: string | undefined
@@ -73,6 +75,7 @@ export class RollbackCheck {
   /** The peers whose counts were checked in this restore before the latest save. */
   #settled: Set<NodeId>
   readonly #labels: readonly string[]
+  readonly #hasTimeline: boolean
   readonly #hasLabel: boolean
   readonly #id: NodeId
   /** A directory without groups has nothing to lose, and may just be a wrong location. It has no count. */
@@ -109,6 +112,7 @@ export class RollbackCheck {
     const nonce = 1 + ((Math.floor(random * 2 ** 32) + catalog.writes) % 2 ** 32)
     const previousRun = this.isOldCopy ? undefined : runs.at(-1)?.[0]
     this.#run = nonce * TIMELINES + ((previousRun ?? nonce) % TIMELINES)
+    this.#hasTimeline = this.isOldCopy || stored.hasTimeline === true
     this.#runs = [...runs, [this.#run, catalog.writes] as const].slice(-MAX_RUNS)
     const epoch = this.isOldCopy ? undefined : stored.unloadEpoch
     this.unloadEpoch = options.mayUnload ? (epoch ?? this.#run) : undefined
@@ -150,11 +154,12 @@ export class RollbackCheck {
     if (!this.#reaches(ours) && !this.#hasAccepted(peer, ours)) {
       const [knownRun = checkedRun] = this.#counts.get(peer) ?? []
       const mayBeOldCopy = knownRun !== theirs[0] && knownRun !== checkedRun
-      const isDoubtful = this.#mayBeAbandoned(ours) && (source === Source.copy || mayBeOldCopy)
+      const isFromCopy = this.#hasTimeline && source === Source.copy
+      const isDoubtful = this.#mayBeAbandoned(ours) && (isFromCopy || mayBeOldCopy)
       if (this.isOldCopy || !this.isSettled(peer)) this.#accepted.set(peer, ours)
       else if (!isDoubtful)
         this.noteRollback(`${JSON.stringify(peer)} has seen writes that it lacks`)
-      else if (source !== Source.copy) return false
+      else if (!isFromCopy) return false
     }
     this.isChanged ||= this.isRestoring && !this.#settled.has(peer)
     if (this.rollback !== undefined) return false
@@ -176,8 +181,7 @@ export class RollbackCheck {
   }
 
   #mayBeAbandoned([run]: WriteCount): boolean {
-    const wasRestored = this.#labels.length > 0 || this.#accepted.size > 0
-    return wasRestored && run % TIMELINES !== this.#run % TIMELINES
+    return this.#hasTimeline ? run % TIMELINES !== this.#run % TIMELINES : this.#accepted.size > 0
   }
 
   #hasAccepted(peer: NodeId, [run, writes]: WriteCount): boolean {
@@ -206,6 +210,7 @@ export class RollbackCheck {
       peers: [...this.#counts],
       accepted: [...this.#accepted],
       copied: [...this.#copied],
+      hasTimeline: this.#hasTimeline,
       rollback: this.rollback,
       address: this.address,
       unloadEpoch: this.unloadEpoch,

@@ -51,7 +51,7 @@ export async function findOwner(
   return owner && processOf(owner)
 }
 
-/** Before release 0.11, only the groups stored the address of their process. */
+/** Returns the address of this process in the first group that has other members. */
 export async function findAddress(
   disk: GroupDisk,
   groups: readonly CatalogEntry[],

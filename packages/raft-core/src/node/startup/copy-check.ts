@@ -29,8 +29,9 @@ export async function checkNotCopy(
 ): Promise<void> {
   if (!address || !(await transport.isRunningAt?.(address))) return
   const message =
-    `member ${quote(id)} is already running at ${quote(address)}, so this copy of its data was not started. ` +
-    "For a separate system, restore a backup instead, or give the copy's transport another cluster name. " +
-    'To move the member, stop it, and then copy its data again'
+    `a member with the id ${quote(id)} and the same cluster name is already running at ${quote(address)}, ` +
+    'so this data appears to be a copy, and was not started. Disable automatic restarts of this process, ' +
+    'because it would join the original cluster while that member is down. For a separate system, restore ' +
+    'a backup instead, or change the cluster name if your program sets it'
   throw Object.assign(new RaftError('WRONG_STORAGE', message), { runningAt: address })
 }
