@@ -10,7 +10,7 @@ metadata:
   labels:
     app.kubernetes.io/name: coracle
     app.kubernetes.io/instance: coracle
-    app.kubernetes.io/version: "0.10.0"
+    app.kubernetes.io/version: "0.11.0"
     app.kubernetes.io/managed-by: Helm
 spec:
   maxUnavailable: 1
@@ -29,7 +29,7 @@ metadata:
   labels:
     app.kubernetes.io/name: coracle
     app.kubernetes.io/instance: coracle
-    app.kubernetes.io/version: "0.10.0"
+    app.kubernetes.io/version: "0.11.0"
     app.kubernetes.io/managed-by: Helm
 data:
   ETCD_INITIAL_CLUSTER: "coracle-0=http://coracle-0.coracle-members.default.svc:2380,coracle-1=http://coracle-1.coracle-members.default.svc:2380,coracle-2=http://coracle-2.coracle-members.default.svc:2380"
@@ -46,7 +46,7 @@ metadata:
   labels:
     app.kubernetes.io/name: coracle
     app.kubernetes.io/instance: coracle
-    app.kubernetes.io/version: "0.10.0"
+    app.kubernetes.io/version: "0.11.0"
     app.kubernetes.io/managed-by: Helm
 spec:
   selector:
@@ -64,7 +64,7 @@ metadata:
   labels:
     app.kubernetes.io/name: coracle
     app.kubernetes.io/instance: coracle
-    app.kubernetes.io/version: "0.10.0"
+    app.kubernetes.io/version: "0.11.0"
     app.kubernetes.io/managed-by: Helm
 spec:
   clusterIP: None
@@ -86,7 +86,7 @@ metadata:
   labels:
     app.kubernetes.io/name: coracle
     app.kubernetes.io/instance: coracle
-    app.kubernetes.io/version: "0.10.0"
+    app.kubernetes.io/version: "0.11.0"
     app.kubernetes.io/managed-by: Helm
   annotations:
     checksum/rollout: "5da65fd5006530471994112199465647424d11f5b5c2c001c7c0827fc7f7a53f"
@@ -108,7 +108,7 @@ spec:
       labels:
         app.kubernetes.io/name: coracle
         app.kubernetes.io/instance: coracle
-        app.kubernetes.io/version: "0.10.0"
+        app.kubernetes.io/version: "0.11.0"
         app.kubernetes.io/managed-by: Helm
     spec:
       automountServiceAccountToken: false
@@ -123,7 +123,7 @@ spec:
       terminationGracePeriodSeconds: 30
       containers:
         - name: coracle
-          image: "coracle:0.10.0"
+          image: "coracle:0.11.0"
           imagePullPolicy: IfNotPresent
           securityContext:
             allowPrivilegeEscalation: false
