@@ -40,7 +40,7 @@ export interface Transport extends AsyncDisposable {
    * A node passes its stored address before it calls `start`, and does not start if the result is true,
    * because its data is then a copy. Must not disturb the other transport's connections. Resolves with
    * false if there is no response within a few seconds. A shared transport may have been started
-   * already, so the transport must not report itself.
+   * already, so the transport must not report itself. A negative result may be cached.
    */
   isRunningAt?(address: string): Promise<boolean>
 

@@ -20,7 +20,7 @@ export function addressKnownToPeers(stored: Stored, id: NodeId): string | undefi
 
 /**
  * Rejects with `WRONG_STORAGE` if the member runs at its stored address, which becomes the error's
- * `runningAt`. Call it before the transport starts.
+ * `runningAt`.
  */
 export async function checkNotCopy(
   transport: Transport,
