@@ -1,5 +1,5 @@
 # Rendered by helm from the chart in this directory, whose files have the SHA-256
-# f40dff23c8084466400ec0b4ac99d7d213992bc2a0e1a41ace216b678e67f64a
+# 809727b15f1000cb44b2265c57e466da6aeaa59693521536155787a5c673aef4
 ---
 # Source: coracle/templates/disruption-budget.yaml
 # Node drains may evict only one member at a time.
@@ -89,7 +89,7 @@ metadata:
     app.kubernetes.io/version: "0.11.0"
     app.kubernetes.io/managed-by: Helm
   annotations:
-    checksum/rollout: "5da65fd5006530471994112199465647424d11f5b5c2c001c7c0827fc7f7a53f"
+    checksum/rollout: "75858f7f89d45f545b80cf4a2591fd7f50eec3ecc07a6d4143d44fc203cf35e6"
     # Read by the checks of the next upgrade.
     coracle/chart: "coracle"
     coracle/replicas: "3"
