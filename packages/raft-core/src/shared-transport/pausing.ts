@@ -140,6 +140,8 @@ export class Pausing implements ActivityListener {
     // The leader was unloaded and has started again, so its followers need not wait for a timeout.
     if (type === 'pre-vote' && from === leader && term >= ownTerm) route?.handlers.onDown?.(from)
     if (message.type === 'pre-vote' && leader === null) this.#replaceCandidate(message)
+    // A leader that is still probing this node does not ask it to pause.
+    if (type === 'heartbeat' && term < ownTerm && route !== undefined) this.#deferIfBlocked(route)
     if (!this.isPaused || type.endsWith('-reply') || this.#agreements.isForeign(from)) return
     // The leader sends `wake` when it needs this node's timers.
     if (type !== 'pre-vote') return from === leader ? undefined : this.#wakeFor(route)
@@ -308,8 +310,7 @@ export class Pausing implements ActivityListener {
     const { member, send } = this.#parts
     const { route, body, losses } = offer
     this.#offer = null
-    // A candidate whose disk hangs cannot even report its later term to the leader.
-    if (member.raft.leader === null && member.isBlocked()) send(route, Kind.deferred)
+    this.#deferIfBlocked(route)
     if (route.id !== member.raft.leader || route.link.monitor.losses !== losses) return
     // The node may still have to apply the entries that were committed just before.
     if (!this.isPaused && !member.isQuiet()) this.#offer = offer
@@ -322,6 +323,12 @@ export class Pausing implements ActivityListener {
     reply.u64(member.fitnessOf(member.raft.id))
     send(route, Kind.paused, reply.finish())
     this.#pause()
+  }
+
+  /** A candidate whose disk hangs cannot even report its later term to the leader. */
+  #deferIfBlocked(route: Route): void {
+    const { member, send } = this.#parts
+    if (member.raft.leader === null && member.isBlocked()) send(route, Kind.deferred)
   }
 
   #countFollower(route: Route, body: Uint8Array): void {

@@ -422,3 +422,28 @@ describe('a host reports', () => {
     ])
   })
 })
+
+test('an empty replica learns of its removal from members that load slowly', async () => {
+  const { hosts, loads, launch, expectRest } = await startGroups([])
+  const a = hosts.at('a')
+  await a.create('room', ['a', 'b'])
+  await hosts.stop('c')
+  await launch('c', { start: () => Promise.reject(new Error('no')) })
+  const cancel = new AbortController()
+  const moving = Promise.allSettled([a.move('room', { to: 'c' }, cancel)])
+  await until(() => hosts.storing('room') === 'abc')
+  await hosts.stop('c')
+  cancel.abort()
+  await moving
+  await a.move('room', { members: ['a', 'b'] })
+  await pass(20_000)
+  hosts.network.partition('c')
+  await launch('c')
+  // The intervals between the polls of c grow in the meantime.
+  await pass(30_000)
+  loads.delayMs = () => 3_000
+  hosts.network.heal()
+  await pass(90_000)
+  expect(hosts.storing('room')).toBe('ab')
+  await expectRest()
+})

@@ -747,6 +747,16 @@ describe('a node without a leader', () => {
       expect([takeSent(), node.isPaused]).toEqual([isBlocked ? ['deferred to b'] : [], false])
     },
   )
+
+  test.each([true, false])(
+    'defers a heartbeat of an earlier term only if it is blocked (%s)',
+    async (isBlocked) => {
+      const { receive, takeSent, node } = await start(null)
+      node.isBlocked = isBlocked
+      receive('b', Kind.message, heartbeat({ from: 'b', term: TERM - 1 }))
+      expect(takeSent()).toEqual(isBlocked ? ['deferred to b'] : [])
+    },
+  )
 })
 
 test.each<[string, string, string | null, boolean, number]>([

@@ -2,6 +2,7 @@
  * The background work of a host. A replica without a leader polls all processes, because its group may have
  * been deleted, or its former members may all have left. A pending deletion is announced in the same way.
  */
+import { sleep } from '../../waiting.ts'
 import { repairCreation } from '../calls/create.ts'
 import type { Moves } from '../calls/moves.ts'
 import type { Operation } from '../calls/operation.ts'
@@ -9,6 +10,8 @@ import type { HostContext } from '../context.ts'
 import type { HostedGroup } from '../contract.ts'
 import type { Replica } from '../replicas/replica.ts'
 import type { Replicas } from '../replicas/replicas.ts'
+import { isLoadingRemoval } from '../rules/evidence.ts'
+import type { Poll } from '../rules/poll.ts'
 import { hasPendingWork, needsRebuild } from '../rules/records.ts'
 import { finishRebuild, planRebuild } from './rebuild.ts'
 
@@ -16,6 +19,8 @@ import { finishRebuild, planRebuild } from './rebuild.ts'
 const FIRST_POLL = 3
 const MAX_POLL_INTERVAL = 64
 const MAX_POLLS_PER_CHECK = 100
+const MAX_REPEATED_POLLS = 60
+const REPEAT_DELAY_MS = 250
 
 interface Schedule {
   checks: number
@@ -83,5 +88,22 @@ export class Maintenance<Group extends HostedGroup> {
     await repairCreation(operation, poll)
     await planRebuild(operation, poll)
     await finishRebuild(operation, replica, this.#moves)
+    await this.#awaitRemoval(replica, poll)
+  }
+
+  /**
+   * Only a running member can prove a removal. One that loads slowly responds before it runs, and would
+   * be unloaded again by the next regular poll.
+   */
+  async #awaitRemoval(replica: Replica<Group>, first: Poll): Promise<void> {
+    const { shared, signal } = this.#context
+    let poll = first
+    for (let left = MAX_REPEATED_POLLS; left > 0; left--) {
+      const { member, view, id, name } = replica
+      if (member?.raft.leader !== null || view === undefined) return
+      if (![...poll.values()].some((report) => isLoadingRemoval(report, view, id))) return
+      await sleep(shared.environment, REPEAT_DELAY_MS, signal)
+      poll = await this.#replicas.poll(name, { isBrief: true, isPassive: true })
+    }
   }
 }

@@ -18,6 +18,7 @@ import {
 import {
   allViews,
   hasNoWrites,
+  isElecting,
   liveView,
   type ReplicaState,
   type Report,
@@ -114,6 +115,13 @@ function afterRemoval({ id, record, view }: Receiver, report: Report): GroupReco
     membersOf(view).includes(id) &&
     isAhead(view, { ...sender.identity, ...sender.last })
   return isMemberAgain ? null : asRemoved(record, sender.identity)
+}
+
+/** Whether the sender has stored the removal of `id` from the group `own`, but is not running yet. */
+export function isLoadingRemoval(report: Report | null, own: View, id: NodeId): boolean {
+  const view = liveView(report)
+  if (view === undefined || report?.replica !== null || !isElecting(report)) return false
+  return isSameGroup(own, view) && view.replicas.includes(id) && !membersOf(view).includes(id)
 }
 
 /** A log that has never listed the receiver has committed an entry of a later term than its addition. */
