@@ -19,6 +19,8 @@ import { finishRebuild, planRebuild } from './rebuild.ts'
 const FIRST_POLL = 3
 const MAX_POLL_INTERVAL = 64
 const MAX_POLLS_PER_CHECK = 100
+/** These limit the additional polls of `#awaitRemoval`, which go to hosts that are already slow. */
+const MAX_AWAITED_REMOVALS = 50
 const MAX_REPEATED_POLLS = 60
 const REPEAT_DELAY_MS = 250
 
@@ -34,6 +36,7 @@ export class Maintenance<Group extends HostedGroup> {
   readonly #moves: Moves<Group>
   readonly #schedules = new WeakMap<Replica<Group>, Schedule>()
   #lostPeers = 0
+  #awaitedRemovals = 0
 
   constructor(context: HostContext<Group>, replicas: Replicas<Group>, moves: Moves<Group>) {
     this.#context = context
@@ -88,12 +91,14 @@ export class Maintenance<Group extends HostedGroup> {
     await repairCreation(operation, poll)
     await planRebuild(operation, poll)
     await finishRebuild(operation, replica, this.#moves)
-    await this.#awaitRemoval(replica, poll)
+    if (this.#awaitedRemovals >= MAX_AWAITED_REMOVALS) return
+    this.#awaitedRemovals += 1
+    await this.#awaitRemoval(replica, poll).finally(() => (this.#awaitedRemovals -= 1))
   }
 
   /**
    * Only a running member can prove a removal. One that loads slowly responds before it runs, and would
-   * be unloaded again by the next regular poll.
+   * be unloaded again before the next regular poll.
    */
   async #awaitRemoval(replica: Replica<Group>, first: Poll): Promise<void> {
     const { shared, signal } = this.#context
@@ -102,7 +107,7 @@ export class Maintenance<Group extends HostedGroup> {
       const { member, view, id, name } = replica
       if (member?.raft.leader !== null || view === undefined) return
       if (![...poll.values()].some((report) => isLoadingRemoval(report, view, id))) return
-      await sleep(shared.environment, REPEAT_DELAY_MS, signal)
+      if (!(await sleep(shared.environment, REPEAT_DELAY_MS, signal))) return
       poll = await this.#replicas.poll(name, { isBrief: true, isPassive: true })
     }
   }
