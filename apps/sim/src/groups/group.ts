@@ -99,16 +99,19 @@ export class Group {
         return status.membership.peers.some(({ address }) => address === to.address)
       })
     to.failing.add(name)
+    // An attempt on a crashed host never settles, and must not keep waiting after a later one has succeeded.
+    let isDone = false
     await this.#retry('cancel a move', to.id, this.#deployment.hosts, async (host) => {
       const cancel = new AbortController()
       let isOver = false
       const moving = host.move(name, { to: to.id }, cancel).finally(() => (isOver = true))
       const outcome = Promise.allSettled([moving])
-      await this.#world.eventually(`${name} has a new replica`, () => isOver || isAdded())
+      await this.#world.eventually(`${name} has a new replica`, () => isDone || isOver || isAdded())
       cancel.abort()
       await outcome
       await host.move(name, { members: this.members.map(({ id }) => id) })
     })
+    isDone = true
     to.failing.delete(name)
   }
 
