@@ -3,6 +3,7 @@ import { describe, expect, test } from 'vitest'
 import type { GroupHostOptions } from '../../src/group-host/index.ts'
 import { formatMetrics } from '../../src/index.ts'
 import { pass, until } from '../shared-transport/network.ts'
+import { read } from '../support/messages.ts'
 import { Hosts, type Room, startRoom } from './hosts.ts'
 
 type Options = Partial<GroupHostOptions<Room>>
@@ -423,27 +424,54 @@ describe('a host reports', () => {
   })
 })
 
-test('an empty replica learns of its removal from members that load slowly', async () => {
-  const { hosts, loads, launch, expectRest } = await startGroups([])
-  const a = hosts.at('a')
-  await a.create('room', ['a', 'b'])
-  await hosts.stop('c')
-  await launch('c', { start: () => Promise.reject(new Error('no')) })
-  const cancel = new AbortController()
-  const moving = Promise.allSettled([a.move('room', { to: 'c' }, cancel)])
-  await until(() => hosts.storing('room') === 'abc')
-  await hosts.stop('c')
-  cancel.abort()
-  await moving
-  await a.move('room', { members: ['a', 'b'] })
-  await pass(20_000)
-  hosts.network.partition('c')
-  await launch('c')
-  // The intervals between the polls of c grow in the meantime.
-  await pass(30_000)
-  loads.delayMs = () => 3_000
-  hosts.network.heal()
-  await pass(90_000)
-  expect(hosts.storing('room')).toBe('ab')
-  await expectRest()
+describe('with members that load slowly', () => {
+  /** Host c returns with an empty replica of each group, and has missed its removal from them. */
+  async function returnAfterRemoval(names: readonly string[]) {
+    const { hosts, loads, launch, expectRest } = await startGroups([])
+    const a = hosts.at('a')
+    await Promise.all(names.map((name) => a.create(name, ['a', 'b'])))
+    await hosts.stop('c')
+    await launch('c', { start: () => Promise.reject(new Error('no')) })
+    const cancel = new AbortController()
+    const moving = Promise.allSettled(names.map((name) => a.move(name, { to: 'c' }, cancel)))
+    await until(() => names.every((name) => hosts.storing(name) === 'abc'))
+    await hosts.stop('c')
+    cancel.abort()
+    await moving
+    await Promise.all(names.map((name) => a.move(name, { members: ['a', 'b'] })))
+    await pass(20_000)
+    hosts.network.partition('c')
+    await launch('c')
+    // The intervals between the polls of c grow in the meantime.
+    await pass(30_000)
+    loads.delayMs = () => 3_000
+    hosts.network.heal()
+    return { hosts, expectRest }
+  }
+
+  test('an empty replica learns of its removal', async () => {
+    const { hosts, expectRest } = await returnAfterRemoval(['room'])
+    await pass(90_000)
+    expect(hosts.storing('room')).toBe('ab')
+    await expectRest()
+  })
+
+  test('many empty replicas learn of their removal without flooding the members', async () => {
+    const names = Array.from({ length: 100 }, (_, index) => `room-${index}`)
+    const { hosts } = await returnAfterRemoval(names)
+    const { sent } = hosts.network
+    const countPolls = (): number =>
+      sent.flatMap((message) =>
+        message.from === 'c' && message.to === 'a' && 'groups' in message
+          ? (read(message.groups).match(/"exchange"/g) ?? [])
+          : [],
+      ).length
+    sent.length = 0
+    await until(() => countPolls() > 0)
+    await pass(10_000)
+    // If every replica polled throughout the load, each would send about 17 requests.
+    expect(countPolls()).toBeLessThan(14 * names.length)
+    await pass(120_000)
+    expect(names.filter((name) => hosts.storing(name) !== 'ab')).toEqual([])
+  })
 })
