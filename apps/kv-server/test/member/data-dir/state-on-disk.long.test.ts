@@ -112,6 +112,8 @@ test('a background fsync failure stops the member without data loss', async () =
   await using cluster = await startCluster({ size: 1 })
   const [member] = cluster.members as [TestMember]
   const fixture = new URL('../../support/failing-sync.fixture.js', import.meta.url).href
+  // A kill during the initial snapshot would leave a file, and shift the numbers below.
+  await expect.poll(() => readdir(join(member.plan.dataDir, 'state'))).toContain('checkpoint-2')
   await member.kill()
   await member.restart({ through: ['env', `NODE_OPTIONS=--import=${fixture}`] })
   const acknowledged = await fill(member, 400)
