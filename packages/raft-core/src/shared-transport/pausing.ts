@@ -67,6 +67,8 @@ export class Pausing implements ActivityListener {
   readonly #urged = new Set<Route>()
   /** True if the node must wake even if its agreements hold. */
   #isDue = false
+  /** True from the reply to an `inquire` until the node wakes. */
+  #hasDeferred = false
   /** The leader's request to pause, until the node can respond. */
   #offer: Offer | null = null
   #mayLeave = false
@@ -173,7 +175,7 @@ export class Pausing implements ActivityListener {
   handlePacket(route: Route, kind: number, body: Uint8Array): void {
     if (kind === Kind.wake) this.#offer = null
     if (kind === Kind.wanted) this.#resume()
-    else if (kind === Kind.wake && this.#agreements.delete(route)) this.#wakeFor(route)
+    else if (kind === Kind.wake && this.#agreements.delete(route)) this.#answerWake(route)
     else if (kind === Kind.pause)
       this.#answerLeader({ route, body: body.slice(), losses: route.link.monitor.losses })
     else if (kind === Kind.paused) this.#countFollower(route, body)
@@ -182,6 +184,7 @@ export class Pausing implements ActivityListener {
       this.#hasUnloadedFollower = true
       if (this.isPaused) this.#startTimer()
     } else if (kind === Kind.inquire && this.isPaused) {
+      this.#hasDeferred = true
       this.wakeSoon()
       this.#parts.send(route, Kind.deferred)
     }
@@ -219,6 +222,12 @@ export class Pausing implements ActivityListener {
     this.#parts.pacer.add(this.#parts.name, () => this.#resume(), isUrgent)
   }
 
+  #answerWake(route: Route): void {
+    // The leader relies on a deferral until the next packet, and detects only the loss of a `wake`.
+    if (this.#hasDeferred) this.#sendWake(route)
+    this.#wakeFor(route)
+  }
+
   /** A member that receives no replies does not wait for this node, so its pacer does not cover it. */
   #wakeFor(route: Route | undefined): void {
     if (this.isPaused && route !== undefined && this.#agreements.isLost(route)) this.wakeSoon()
@@ -237,7 +246,7 @@ export class Pausing implements ActivityListener {
     this.#quietTicks = 0
     this.#hasUnloadedFollower = false
     if (this.isPaused) {
-      this.#isDue = false
+      this.#isDue = this.#hasDeferred = false
       this.#parts.pacer.noteAwake(this.#parts.name)
       this.#stopTimer?.()
       this.#stopWaiting?.()
@@ -246,11 +255,15 @@ export class Pausing implements ActivityListener {
     }
     this.isPaused = false
     this.#agreements.clear((route, isDown) => {
-      route.link.monitor.wakesSent += 1
-      this.#parts.send(route, Kind.wake)
+      this.#sendWake(route)
       // The follower has missed an election timeout's worth of heartbeats already.
       if (isDown) route.handlers.onDown?.(route.id)
     })
+  }
+
+  #sendWake(route: Route): void {
+    route.link.monitor.wakesSent += 1
+    this.#parts.send(route, Kind.wake)
   }
 
   /** Lets the members that a request may need skip their pacers. */

@@ -269,6 +269,18 @@ describe('a paused follower of b', () => {
     expect(takeSent()).toEqual([])
   })
 
+  test('ends its deferral with a wake packet, also if the leader wakes it first', async () => {
+    const { receive, takeSent, state } = await pausedFollower()
+    state.pacer.add('other', () => {}, false)
+    receive('b', Kind.inquire)
+    expect(takeSent()).toEqual(['deferred to b'])
+    receive('b', Kind.wake)
+    expect(takeSent()).toEqual(['wake to b'])
+    receive('b', Kind.pause, POSITION)
+    receive('b', Kind.wake)
+    expect(takeSent()).toEqual(['paused to b'])
+  })
+
   test('does not wake again for a cause that preceded its last pause', async () => {
     const cause = ({ receive }: Member) => {
       receive('b', Kind.inquire)
