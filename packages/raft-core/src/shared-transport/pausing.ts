@@ -67,8 +67,8 @@ export class Pausing implements ActivityListener {
   readonly #urged = new Set<Route>()
   /** True if the node must wake even if its agreements hold. */
   #isDue = false
-  /** True from the reply to an `inquire` until the node wakes. */
-  #hasDeferred = false
+  /** The leaders whose `inquire` this node has deferred, until it wakes. */
+  readonly #inquirers = new Set<Route>()
   /** The leader's request to pause, until the node can respond. */
   #offer: Offer | null = null
   #mayLeave = false
@@ -122,6 +122,7 @@ export class Pausing implements ActivityListener {
     if (this.isPaused && this.#mayLeave) {
       this.hasLeft = true
       this.#agreements.clear()
+      this.#inquirers.clear()
       // Without responsive followers, a leader does not transfer its leadership.
       this.#reportFollowers()
     }
@@ -175,7 +176,7 @@ export class Pausing implements ActivityListener {
   handlePacket(route: Route, kind: number, body: Uint8Array): void {
     if (kind === Kind.wake) this.#offer = null
     if (kind === Kind.wanted) this.#resume()
-    else if (kind === Kind.wake && this.#agreements.delete(route)) this.#answerWake(route)
+    else if (kind === Kind.wake && this.#agreements.delete(route)) this.#wakeFor(route)
     else if (kind === Kind.pause)
       this.#answerLeader({ route, body: body.slice(), losses: route.link.monitor.losses })
     else if (kind === Kind.paused) this.#countFollower(route, body)
@@ -184,7 +185,7 @@ export class Pausing implements ActivityListener {
       this.#hasUnloadedFollower = true
       if (this.isPaused) this.#startTimer()
     } else if (kind === Kind.inquire && this.isPaused) {
-      this.#hasDeferred = true
+      this.#inquirers.add(route)
       this.wakeSoon()
       this.#parts.send(route, Kind.deferred)
     }
@@ -222,12 +223,6 @@ export class Pausing implements ActivityListener {
     this.#parts.pacer.add(this.#parts.name, () => this.#resume(), isUrgent)
   }
 
-  #answerWake(route: Route): void {
-    // The leader relies on a deferral until the next packet, and detects only the loss of a `wake`.
-    if (this.#hasDeferred) this.#sendWake(route)
-    this.#wakeFor(route)
-  }
-
   /** A member that receives no replies does not wait for this node, so its pacer does not cover it. */
   #wakeFor(route: Route | undefined): void {
     if (this.isPaused && route !== undefined && this.#agreements.isLost(route)) this.wakeSoon()
@@ -246,7 +241,7 @@ export class Pausing implements ActivityListener {
     this.#quietTicks = 0
     this.#hasUnloadedFollower = false
     if (this.isPaused) {
-      this.#isDue = this.#hasDeferred = false
+      this.#isDue = false
       this.#parts.pacer.noteAwake(this.#parts.name)
       this.#stopTimer?.()
       this.#stopWaiting?.()
@@ -255,10 +250,14 @@ export class Pausing implements ActivityListener {
     }
     this.isPaused = false
     this.#agreements.clear((route, isDown) => {
+      this.#inquirers.delete(route)
       this.#sendWake(route)
       // The follower has missed an election timeout's worth of heartbeats already.
       if (isDown) route.handlers.onDown?.(route.id)
     })
+    // A leader relies on a deferral until the next packet, and detects only the loss of a `wake`.
+    for (const route of this.#inquirers) this.#sendWake(route)
+    this.#inquirers.clear()
   }
 
   #sendWake(route: Route): void {

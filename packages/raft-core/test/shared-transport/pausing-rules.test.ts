@@ -281,6 +281,15 @@ describe('a paused follower of b', () => {
     expect(takeSent()).toEqual(['paused to b'])
   })
 
+  test('does not wake its leader if it leaves during a deferral', async () => {
+    const { receive, takeSent, state, transport, activity } = await pausedFollower()
+    state.pacer.add('other', () => {}, false)
+    receive('b', Kind.inquire)
+    transport.pausing?.allowLeaving()
+    activity.noteStop()
+    expect(takeSent()).toEqual(['deferred to b'])
+  })
+
   test('does not wake again for a cause that preceded its last pause', async () => {
     const cause = ({ receive }: Member) => {
       receive('b', Kind.inquire)
@@ -667,6 +676,15 @@ test('an awake node notifies its group when its process exits', async () => {
 })
 
 describe('a node without a leader', () => {
+  test('ends its deferral with a wake packet', async () => {
+    const { receive, takeSent } = await pausedWithoutLeader()
+    receive('b', Kind.inquire)
+    expect(takeSent().filter((packet) => /^(deferred|wake) /.test(packet))).toEqual([
+      'deferred to b',
+      'wake to b',
+    ])
+  })
+
   test('pauses, but only after every voter has had the time to campaign', async () => {
     const { tick, node } = await start(null)
     tick(2 * ELECTION_TICKS)
