@@ -5,7 +5,7 @@ import { quorumValue } from '../protocol/quorum.ts'
 import type { NodeId } from '../types.ts'
 import type { Route } from './links.ts'
 
-/** A member that has deferred is asked again after this time, because its `hello` may have been lost. */
+/** A deferral expires, because the member's `hello` may have been lost. The expiry wakes no paused leader. */
 const DEFERRAL_MS = 60_000
 
 interface Agreement {

@@ -5,7 +5,8 @@
  * 1. An idle leader asks its followers to pause, except those that are lost, are `deferred` or belong to
  *    another group. It pauses once all of them have agreed, and are a quorum with it. A follower agrees if
  *    it is idle at the same term and index, or if it is blocked by its disk or its state machine.
- * 2. A member that wakes, or that stops, wakes everyone with whom it has an agreement.
+ * 2. A member that wakes, or that stops, wakes everyone with whom it has an agreement, and any leader
+ *    whose `inquire` it has deferred.
  * 3. A member also wakes if it cannot rely on rule 2, because the other process is lost, has restarted,
  *    or has sent a `wake` that did not arrive. A leader wakes when a missing follower returns.
  * 4. In a group host, a node without a leader pauses by itself if it cannot elect one. It wakes when a
