@@ -15,7 +15,7 @@ import type { NodeId } from './types.ts'
  * | `UNAVAILABLE` | n/a | there is no quorum, or a limit was reached; retry later |
  * | `COMPACTED` | n/a | the log no longer contains the requested entries |
  * | `RECOVERY_REFUSED` | no | the requested recovery is unsafe; see the message |
- * | `WRONG_STORAGE` | n/a | the storage is another node's, is a partial copy, or cannot be copied |
+ * | `WRONG_STORAGE` | n/a | the storage is another node's, is rejected or incomplete, or cannot be copied |
  * | `STATE_MISSING` | n/a | the log is compacted, but the snapshot is missing |
  * | `REMOVED` | unknown | the node was removed from the cluster |
  * | `STOPPED` | unknown | the node was disposed, failed or was removed; see `cause` |
@@ -105,16 +105,17 @@ export class InvariantError extends Error {
   override readonly name = 'InvariantError'
 }
 
+export const LOST_LOG =
+  'this node has lost entries that it acknowledged to the leader: its data was lost or restored from a backup'
+
 /** A leader has shown that this node once had more entries than it has now. */
 export class LostLogError extends InvariantError {
   static {
     recognizeCopies(this, 'LostLogError')
   }
 
-  constructor() {
-    super(
-      'this node has lost entries that it acknowledged to the leader: its data was lost or restored from a backup',
-    )
+  constructor(advice?: string) {
+    super(advice === undefined ? LOST_LOG : `${LOST_LOG}. ${advice}`)
   }
 }
 

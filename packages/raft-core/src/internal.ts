@@ -38,6 +38,14 @@ export {
   INCOMPLETE_COPY,
   mayBeSameCluster,
 } from './node/startup/owner.ts'
+export {
+  isRejected,
+  NODE_ADVICE,
+  type RejectionAdvice,
+  rejectionOf,
+  RejectionRecord,
+  withoutRejection,
+} from './node/startup/rejection.ts'
 export { checkBumps, counterAt, raise, raiseTo } from './node/offline/raise.ts'
 export { RECOVERY_TERM_STEP } from './protocol/removal.ts'
 export { loadSyncPoint } from './node/snapshots/sync-point.ts'
@@ -46,6 +54,7 @@ export { loadSyncPoint } from './node/snapshots/sync-point.ts'
 export {
   cleanupError,
   corruptionError,
+  FIRST_START_ADVICE,
   foreignFileError,
   isFileOfVolume,
   lostDataError,

@@ -244,6 +244,14 @@ test('the transport suite disposes of its transports if the cluster cannot start
   expect(dispose).toHaveBeenCalledTimes(3)
 })
 
+test.each([
+  [false, 'the result for the original'],
+  [true, 'the result for another node'],
+])('the transport suite detects an isRunningAt that is always %s', async (result, message) => {
+  const members = () => ({ isRunningAt: async () => result })
+  await expect(runSuite(/isRunningAt/, { members })).rejects.toThrow(message)
+})
+
 test('the transport suite sends no message above maxMessageBytes', async () => {
   const maxMessageBytes = 16_384
   let largest = 0

@@ -135,6 +135,13 @@ function appendTests(test: BenchTest): void {
       { hardState: { term: 2 ** 53 - 1, votedFor: 'ü'.repeat(127), commitIndex: 2 ** 53 - 1 } },
     ))
 
+  test('a commit index beyond the log is stored exactly', (bench) =>
+    history(
+      bench,
+      { entries: entriesOf(1, 4, 7) },
+      { hardState: { ...HARD_STATE, commitIndex: 2 ** 52 + 2 ** 50 + 3 } },
+    ))
+
   test('an empty batch changes nothing', (bench) =>
     history(bench, {}, { entries: entriesOf(1, 3, 1), hardState: HARD_STATE }, {}))
 

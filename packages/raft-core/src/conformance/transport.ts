@@ -349,6 +349,33 @@ function optionalMemberTests(test: ClusterTest): void {
     await eventually('onDown reports b', () => d.down.includes('b'))
   })
 
+  test('isRunningAt finds another transport with the same id, and does not disturb it', async (cluster) => {
+    const { a, b } = cluster
+    await using copy = cluster.network.transport('a')
+    // A group only forwards the call to its shared transport, which may lack the method.
+    if (copy.isRunningAt === undefined || copy.raftGroup !== undefined) return
+    const result = await settled('isRunningAt', copy.isRunningAt(cluster.address('a')))
+    checkEqual(result, true, 'the result for the original')
+    await a.reaches(b)
+    await b.reaches(a)
+    checkEqual([...a.down, ...b.down], [], 'the list of peers that were reported as down')
+  })
+
+  test('isRunningAt is false for another node, a stopped node and the transport itself', async (cluster) => {
+    await cluster.c.transport[Symbol.asyncDispose]()
+    await using restarted = cluster.network.transport('c')
+    const cases = [
+      ['another node', restarted, 'b'],
+      ['a stopped node', restarted, 'c'],
+      ['the transport itself', cluster.a.transport, 'a'],
+    ] as const
+    for (const [name, transport, id] of cases) {
+      if (transport.isRunningAt === undefined) return
+      const result = await settled('isRunningAt', transport.isRunningAt(cluster.address(id)))
+      checkEqual(result, false, `the result for ${name}`)
+    }
+  })
+
   test('messages are sent to an untrusted peer', async (cluster) => {
     await cluster.start('d')
     cluster.a.transport.setPeers(cluster.peers(), ['d'])

@@ -38,12 +38,24 @@ export function cleanupError(location: string, name: string, cause: unknown): St
  * @internal
  */
 export function corruptionError(location: string, what: string, cause?: unknown): StorageError {
-  const message = `is corrupted: ${what}; replace this member of the cluster by a new one`
-  return new StorageError('CORRUPT', message, {
+  return new StorageError('CORRUPT', describeCorruption(what), {
     location,
     ...(cause === undefined ? {} : { cause }),
   })
 }
+
+function describeCorruption(what: string): string {
+  return `is corrupted: ${what}; replace this member of the cluster by a new one`
+}
+
+/**
+ * Ends the message of {@link lostDataError}. A program with its own procedure removes it.
+ *
+ * @internal
+ */
+export const FIRST_START_ADVICE: string =
+  ' if it has run before: start a node with a new id, and call replaceMember on the leader. ' +
+  'If it has never run, pass createIfMissing: true for its first start only'
 
 /**
  * Creates the error for an existing node whose data directory is empty or missing.
@@ -51,10 +63,9 @@ export function corruptionError(location: string, what: string, cause?: unknown)
  * @internal
  */
 export function lostDataError(location: string): StorageError {
-  return corruptionError(
-    location,
-    'all its data is missing (first check the path, and that the disk is mounted)',
-  )
+  const what = 'all its data is missing (first check the path, and that the disk is mounted)'
+  const message = describeCorruption(what) + FIRST_START_ADVICE
+  return new StorageError('CORRUPT', message, { location })
 }
 
 /** @internal */

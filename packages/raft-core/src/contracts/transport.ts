@@ -39,8 +39,9 @@ export interface Transport extends AsyncDisposable {
    * Resolves with true if another transport with this node's id and cluster name listens at `address`.
    * A node passes its stored address before it calls `start`, and does not start if the result is true,
    * because its data is then a copy. Must not disturb the other transport's connections. Resolves with
-   * false if there is no response within a few seconds. A shared transport may have been started
-   * already, so the transport must not report itself. A negative result may be cached.
+   * false if there is no response within a few seconds; after ten, the node warns and starts. A shared
+   * transport may have been started already, so the transport must not report itself. A negative result
+   * may be cached.
    */
   isRunningAt?(address: string): Promise<boolean>
 

@@ -2,7 +2,7 @@ import type { CatalogEntry, GroupCatalog, GroupDisk } from '../contracts/group-c
 import { RaftError } from '../errors.ts'
 import { MetricRecorder } from '../node/metrics/recorder.ts'
 import type { SharedBudgets } from '../node/proposals/shared-budget.ts'
-import { checkNotCopy } from '../node/startup/copy-check.ts'
+import { duplicateError, isRunningAt } from '../node/startup/copy-check.ts'
 import type { SharedState } from '../shared-transport/group-transport.ts'
 import { share, type SharedTransport } from '../shared-transport/shared-transport.ts'
 import type { NodeId, Peer } from '../types.ts'
@@ -14,7 +14,7 @@ import { Moves } from './calls/moves.ts'
 import type { HostContext } from './context.ts'
 import type { GroupHostOptions, HostedGroup } from './contract.ts'
 import { type Calls, Requests } from './peers/requests.ts'
-import { checkProcess, RollbackCheck, rollbackError } from './peers/rollback-check.ts'
+import { checkProcess, IS_COPY, RollbackCheck, rollbackError } from './peers/rollback-check.ts'
 import { Replicas } from './replicas/replicas.ts'
 import { findAddress } from './replicas/stored-records.ts'
 import { Unloading } from './replicas/unloading.ts'
@@ -216,12 +216,25 @@ export class Host<Group extends HostedGroup> implements HostContext<Group> {
     }
   }
 
-  /** A group can still have an earlier address than the record, and releases before 0.11 recorded none. */
+  /**
+   * A group can still have an earlier address than the record, and releases before 0.11 recorded none. A
+   * process at this host's own address may be its predecessor, so that rejection is not stored.
+   */
   async #checkNotCopy(groups: readonly CatalogEntry[]): Promise<void> {
     const { transport } = this.options
     if (transport.isRunningAt === undefined) return
+    const { id, warn, signal } = this
+    const probe = { transport, environment: this.shared.environment, warn, signal }
     const addresses = new Set([this.#rollbacks.address, await findAddress(this.disk, groups)])
-    await Promise.all(Array.from(addresses, (address) => checkNotCopy(transport, this.id, address)))
+    const found = await Promise.all(
+      Array.from(addresses, async (at) => (at && (await isRunningAt(at, probe)) ? at : null)),
+    )
+    if (found.includes(this.#self.address)) throw duplicateError(id, this.#self.address)
+    const runningAt = found.find((address) => address !== null)
+    if (runningAt === undefined) return
+    this.#rollbacks.noteRollback(IS_COPY)
+    await this.#rollbacks.save()
+    throw Object.assign(rollbackError(id, IS_COPY), { runningAt })
   }
 
   #check(): void {

@@ -5,7 +5,7 @@ import type { StateMachine } from '../contracts/state-machine.ts'
 import type { AppendBatch, Storage } from '../contracts/storage.ts'
 import type { Transport } from '../contracts/transport.ts'
 import type { Environment } from '../environment.ts'
-import { RaftError } from '../errors.ts'
+import { LostLogError, RaftError } from '../errors.ts'
 import type { Message } from '../messages.ts'
 import type { NodeOptions } from '../options.ts'
 import { CLUSTER_ID_INDEX } from '../protocol/cluster-id.ts'
@@ -21,6 +21,7 @@ import {
 import { type Effects, type FetchWork, type Raft, stateOf } from '../protocol/raft.ts'
 import type { Trace } from '../trace.ts'
 import type { Entry, LogIndex, NodeId, Peer, SnapshotMeta, Term } from '../types.ts'
+import { sleep } from '../waiting.ts'
 import type { Warn } from '../warnings.ts'
 import { Addresses, hasAddress } from './members/addresses.ts'
 import { Applier } from './applier.ts'
@@ -45,6 +46,7 @@ import { Reads } from './reads.ts'
 import type { Applied, BackupOptions, ProposeOptions, ReadOptions, Waiting } from './requests.ts'
 import { Snapshots } from './snapshots/snapshots.ts'
 import type { SnapshotInterval, StateAdapter, StateSnapshots } from './snapshots/state-snapshots.ts'
+import { rejectionOf, type RejectionRecord } from './startup/rejection.ts'
 import { type NodeStatus, statusOf, stoppedStatus } from './status.ts'
 import { Ticker } from './scheduling/ticker.ts'
 import { Scheduler } from './scheduling/scheduler.ts'
@@ -71,6 +73,7 @@ export interface RunLoopDependencies<Result> extends NodeWarnings {
    */
   readonly newest: { readonly meta: SnapshotMeta | null; readonly interval: SnapshotInterval }
   readonly contacts: readonly Peer[]
+  readonly rejection: RejectionRecord
   readonly maySendProposals: ((term: Term) => boolean) | undefined
   readonly budgets: SharedBudgets | undefined
 }
@@ -91,6 +94,8 @@ export class RunLoop<Result> {
   readonly #warn: Warn
   readonly #maySendProposals: ((term: Term) => boolean) | undefined
   readonly #budgets: SharedBudgets | undefined
+  /** Null for the replica of a group host, which records a lost log for its whole directory. */
+  readonly #rejection: RejectionRecord | null
 
   readonly lifetime: Lifetime
   readonly copier: CommandCopier = new CommandCopier()
@@ -125,6 +130,8 @@ export class RunLoop<Result> {
   #storageBlocks = false
   #closed: Promise<void> | null = null
   #isPaused = false
+  /** True once the node has detected a lost log. It then runs no further iteration. */
+  #isRejected = false
   #hasReportedMissingSender = false
   /** When the latest iteration began. Metrics reuse it, because reading the clock is not free. */
   #nowMs = 0
@@ -143,15 +150,13 @@ export class RunLoop<Result> {
     this.#maySendProposals = parts.maySendProposals
     this.#budgets = parts.budgets
     this.#known = { term: raft.term, leader: raft.leader }
+    const isHosted = transport.raftGroup?.totals !== undefined
+    this.#rejection = isHosted ? null : parts.rejection
     const lifetime = new Lifetime({
       end: (refusal) => this.#end(refusal),
       failure: (cause) => {
         // A group host reports the failure itself, and restarts the node.
-        if (transport.raftGroup?.totals === undefined)
-          report(
-            'failure',
-            `node ${raft.id} has stopped (${String(cause)}). Fix the cause, and restart the process. To exit on a failure, await node.stopped`,
-          )
+        if (!isHosted) report('failure', describeFailure(raft.id, cause))
         trace?.({ type: 'node-failed', node: raft.id, term: raft.term, cause })
       },
     })
@@ -188,7 +193,7 @@ export class RunLoop<Result> {
       report,
       isGroup,
     })
-    this.#conflicts = new ConflictWarnings(raft, options, parts.warn, isGroup)
+    this.#conflicts = new ConflictWarnings(raft, options, parts.warn, { isGroup, isHosted })
     this.#commitIndexAtStart = raft.applicableIndex
     this.#activity =
       transport.raftGroup?.attach({
@@ -396,11 +401,33 @@ export class RunLoop<Result> {
   }
 
   #iterateSafely(): void {
+    if (this.#isRejected) return
     try {
       this.#iterate()
     } catch (error) {
-      this.lifetime.fail(error)
+      if (error instanceof LostLogError && this.#rejection !== null)
+        this.lifetime.spawn(this.#rejectStorage(this.#rejection))
+      else this.lifetime.fail(error)
     }
+  }
+
+  /** Stores the rejection before the node fails, because any sign of the failure may end the process. */
+  async #rejectStorage(rejection: RejectionRecord): Promise<never> {
+    this.#isRejected = true
+    const { term, votedFor, commitIndex } = stateOf(this.#raft)
+    const batch = this.#raft.finalWrite()
+    const stored = new Promise<string>((resolve) =>
+      this.#writes.add(() =>
+        rejection.store('lost-log', { term, votedFor, commitIndex }, batch).then(resolve),
+      ),
+    )
+    const { requestTimeoutTicks, tickMs } = this.#options
+    const timeout = sleep(this.#environment, requestTimeoutTicks * tickMs, this.lifetime.signal)
+    const advice = await Promise.race([
+      stored,
+      timeout.then(() => rejection.describeUnstored('lost-log', 'the write has timed out')),
+    ])
+    throw Object.assign(new LostLogError(advice), { rejection: 'lost-log' })
   }
 
   #iterate(): void {
@@ -441,6 +468,7 @@ export class RunLoop<Result> {
           this.#forwarding.readReceipts(message)
         if (message.type === 'read-index-reply' && message.id === COMMIT_QUERY_ID)
           this.#proposals.committed(message)
+        if (message.type === 'request-vote') this.#conflicts.noteVoteRequest(message)
         if (hasAddress(message)) this.#addresses.learn(message, this.#raft)
       }
     }
@@ -647,6 +675,11 @@ export class RunLoop<Result> {
     this.#watchers.notify()
     this.lifetime.end({ cause: new RaftError('REMOVED', 'this node was removed from the cluster') })
   }
+}
+
+function describeFailure(id: NodeId, cause: unknown): string {
+  const advice = rejectionOf(cause) ? '' : ' Fix the cause, and restart the process.'
+  return `node ${id} has stopped (${String(cause)}).${advice} To exit on a failure, await node.stopped`
 }
 
 /**

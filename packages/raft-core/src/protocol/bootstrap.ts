@@ -44,6 +44,15 @@ export function isFirstElection({ lastLog }: PreVote | RequestVote): boolean {
   return lastLog.index < CLUSTER_ID_INDEX
 }
 
+/**
+ * Whether this node has voted for a member of an existing cluster before it received any entry. It is a
+ * late initial member, or it has lost its data. Nothing distinguishes the two, so the vote is granted.
+ */
+export function hasVotedWithoutLog(raft: RaftState, request: RequestVote): boolean {
+  const isGranted = raft.term === request.term && raft.votedFor === request.from
+  return isGranted && raft.log.lastIndex < CLUSTER_ID_INDEX && !isFirstElection(request)
+}
+
 /** Lists the initial members to probe, because they have not replied yet. */
 export function silentInitialMembers(raft: RaftState): readonly NodeId[] {
   if (!isBootstrapping(raft)) return []

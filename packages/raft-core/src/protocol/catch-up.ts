@@ -48,6 +48,14 @@ export function mayPromote(raft: RaftState, id: NodeId): boolean {
   return isCaughtUp(raft, peer) || isWithinPromotionLag(raft, peer)
 }
 
+/**
+ * Whether the latest reply of a learner said that it is loading. An explicit promotion must first wait for a
+ * later reply, because every learner reports that once, when it acknowledges its membership.
+ */
+export function isReportedLoading(raft: RaftState, id: NodeId): boolean {
+  return progressOf(raft, id)?.isLoading === true
+}
+
 /** A peer without data must not qualify just because the log is shorter than `maxPromotionLag`. */
 function isWithinPromotionLag({ log, options }: RaftState, { matchIndex }: Progress): boolean {
   return matchIndex > 0 && matchIndex + options.maxPromotionLag >= log.lastIndex

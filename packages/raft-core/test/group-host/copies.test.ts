@@ -139,11 +139,11 @@ describe('hosts at new addresses', () => {
     }
   }
 
-  /** Starts a at a new address, while another process with its id runs at `original`. */
-  function startCopy(hosts: Hosts, original: string) {
-    const isRunningAt = async (address: string) => address === original
+  /** Starts a at a new address, while another process with its id runs at each address in `original`. */
+  function startCopy(hosts: Hosts, original: string, allowRollback: string | false = false) {
+    const isRunningAt = async (address: string) => original.split(',').includes(address)
     const transport = { ...hosts.network.transport('a'), isRunningAt }
-    return hosts.start('a', { peers: peersOf('abc', 'abc'), transport })
+    return hosts.start('a', { peers: peersOf('abc', 'abc'), transport, allowRollback })
   }
 
   test.each([true, false])(
@@ -152,11 +152,33 @@ describe('hosts at new addresses', () => {
       const hosts = await startWithRoom()
       await hosts.stop('a')
       if (!hasRecord) hosts.directory('a').record = null
-      const { record, writes } = hosts.directory('a')
-      await expect(startCopy(hosts, 'a')).rejects.toMatchObject({ code: 'WRONG_STORAGE' })
-      expect(hosts.directory('a')).toMatchObject({ record, writes })
+      await expect(startCopy(hosts, 'a')).rejects.toMatchObject({
+        code: 'WRONG_STORAGE',
+        runningAt: 'a',
+      })
+      await expect(startCopy(hosts, 'nowhere')).rejects.toThrow(/is a copy.*Leave that process/)
     },
   )
+
+  test('need a label that is newer than their rejection', async () => {
+    const hosts = await startWithRoom()
+    await hosts.stop('a')
+    for (const original of ['a', 'nowhere'])
+      await expect(startCopy(hosts, original, 'first')).rejects.toThrow('is a copy')
+    await hosts.start('a', { allowRollback: 'second' })
+    await pass(10_000)
+    expect(await hosts.read('a', 'room')).toEqual(['first'])
+  })
+
+  test('store no rejection while a predecessor runs at their own address', async () => {
+    const hosts = await startWithRoom()
+    await hosts.stop('abc')
+    await startCopy(hosts, 'nowhere')
+    await hosts.stop('a')
+    const { record, writes } = hosts.directory('a')
+    await expect(startCopy(hosts, 'a,new-a')).rejects.toThrow('already running at "new-a"')
+    expect(hosts.directory('a')).toMatchObject({ record, writes })
+  })
 
   test('look for the original at their latest address, and at the one in their groups', async () => {
     const hosts = await startWithRoom()
@@ -164,7 +186,7 @@ describe('hosts at new addresses', () => {
     await startCopy(hosts, 'nowhere')
     await hosts.stop('a')
     await expect(startCopy(hosts, 'new-a')).rejects.toThrow('already running at "new-a"')
-    await expect(startCopy(hosts, 'a')).rejects.toThrow('already running at "a"')
+    await expect(startCopy(hosts, 'a')).rejects.toMatchObject({ runningAt: 'a' })
   })
 
   test('use the stored addresses of the hosts that their peers omit', async () => {

@@ -113,6 +113,27 @@ describe('a rollback is detected', () => {
   })
 })
 
+test('a peer from a separate system that started from copies is dropped, and is no witness', async () => {
+  const [a, b] = await startPair()
+  const [copyA, copyB] = [new Process('a'), new Process('b')]
+  copyA.directory = a.directory.copy()
+  copyB.directory = b.directory.copy()
+  for (const each of [copyA, copyB]) each.directory.writes += 10
+  for (const each of [a, b, copyA, copyB]) await each.start()
+  for (const [from, to] of [
+    [a, b],
+    [b, a],
+    [copyA, copyB],
+    [copyB, copyA],
+  ] as const)
+    from.sendTo(to)
+  for (let round = 0; round < 2; round++) {
+    expect(a.check.check('b', copyB.check.stampFor('a'))).toBe(false)
+    expect([a.check.rollback, a.sendTo(copyB)]).toEqual([undefined, undefined])
+  }
+  expect(a.check.check('b', b.check.stampFor('a'))).toBe(true)
+})
+
 test('a start at an empty location does not erase the write count of the right directory', async () => {
   const [a, b] = await startPair()
   const right = a.directory
@@ -290,6 +311,15 @@ describe('a restored process', () => {
     await exchange(a, b)
     await restore(b, b.directory)
     await restore(a, copy, false)
+    a.sendTo(b)
+    expect(b.sendTo(a)).toBe(EVIDENCE)
+  })
+
+  test('detects a copy from between two restores, even if the witness is restored too', async () => {
+    const { a, b, copies } = await restoreTwice()
+    await restore(b, b.directory)
+    await restore(a, copies.a, false)
+    a.sendTo(b)
     expect(b.sendTo(a)).toBe(EVIDENCE)
   })
 

@@ -181,3 +181,36 @@ test("addMember counts a learner's downtime only from its last reply", async () 
   await world.tick(8)
   expect(outcome.state()).toBe('waiting')
 })
+
+describe('the explicit promotion of a learner that is loading', () => {
+  const promote = [{ type: 'promote-learner', id: 'd' }] as const
+
+  async function startLoading(): Promise<World> {
+    const world = await startWorld()
+    const { machine } = world.at('d')
+    machine.isAsync = machine.applies.isShut = true
+    world.heal()
+    watchOutcome(world.at('a').node.changeMembership([{ type: 'add-learner', peer: d }]))
+    await world.tick(3)
+    return world
+  }
+
+  test('is rejected after an election timeout', async () => {
+    await using world = await startLoading()
+    const outcome = watchOutcome(world.at('a').node.changeMembership(promote))
+    await world.tick(10)
+    expect(outcome.error()).toMatchObject({
+      code: 'MEMBERSHIP_CHANGE_REFUSED',
+      message: expect.stringMatching(/^d .*still loading/),
+    })
+  })
+
+  test('succeeds if the learner has finished since its latest reply', async () => {
+    await using world = await startLoading()
+    world.at('d').machine.applies.open()
+    await world.settle()
+    const outcome = watchOutcome(world.at('a').node.changeMembership(promote))
+    await world.tick(2)
+    expect(outcome.value()?.voters).toContain('d')
+  })
+})

@@ -68,7 +68,9 @@ test.each<[string, Changes]>([
   expect(world.at('b').machine.state).toEqual(['kept', 'new'])
   expect(world.at('c').node.status().leader).toBeNull()
   for (const id of 'ac')
-    expect(world.at(id).warnings.join()).toMatch(/another cluster.*delete the storage.*restoredAt/)
+    expect(world.at(id).warnings.join()).toMatch(
+      /another cluster.*new Date\(\).*delete the storage.*restoredAt.*addresses/,
+    )
 })
 
 test('an old member is rejected with a warning', async () => {

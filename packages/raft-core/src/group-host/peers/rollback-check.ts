@@ -7,9 +7,12 @@
  * that the receiver's directory does not reach proves a rollback. The stamp is checked before the
  * envelope's messages, so a process never answers a peer that has counted a vote or entry which it lost.
  *
+ * A peer is a witness only once it has passed the same check. It could otherwise be a copy, whose counts come
+ * from a separate system. Until then, its envelopes are dropped.
+ *
  * A restore with `allowRollback` starts a new *timeline*, which is part of the tokens of all later runs. The
- * peers' old copies still have counts of the abandoned timelines. A restored process therefore believes a count
- * of another timeline only if the peer has not restored it from a copy, and has passed the same check.
+ * peers' old copies still have counts of the abandoned timelines. A restored process therefore ignores such a
+ * count if the peer has restored it from a copy.
  */
 import { Reader, Writer } from '../../codec/bytes.ts'
 import type { GroupCatalog } from '../../contracts/group-catalog.ts'
@@ -38,6 +41,9 @@ interface ProcessRecord {
   /** The peers whose counts were checked since the last label was new, until that is all of them. */
   readonly restoredWith?: readonly NodeId[] | undefined
 }
+
+/** The evidence against a directory that is in use elsewhere. Stored, so it must not change. */
+export const IS_COPY = 'its original was found running at another address'
 
 const MAX_RUNS = 64
 const MAX_LABELS = 64
@@ -155,11 +161,14 @@ export class RollbackCheck {
       const [knownRun = checkedRun] = this.#counts.get(peer) ?? []
       const mayBeOldCopy = knownRun !== theirs[0] && knownRun !== checkedRun
       const isFromCopy = this.#hasTimeline && source === Source.copy
-      const isDoubtful = this.#mayBeAbandoned(ours) && (isFromCopy || mayBeOldCopy)
+      const isAbandoned = this.#isAbandoned(ours)
       if (this.isOldCopy || !this.isSettled(peer)) this.#accepted.set(peer, ours)
-      else if (!isDoubtful)
+      else if (!isAbandoned || !isFromCopy) {
+        // An abandoned count passes the check, so that an old copy accepts this process as a witness.
+        if (isAbandoned) this.#checked.set(peer, ours[0])
+        if (mayBeOldCopy) return false
         this.noteRollback(`${JSON.stringify(peer)} has seen writes that it lacks`)
-      else if (!isFromCopy) return false
+      }
     }
     this.isChanged ||= this.isRestoring && !this.#settled.has(peer)
     if (this.rollback !== undefined) return false
@@ -180,8 +189,12 @@ export class RollbackCheck {
     this.isChanged = true
   }
 
-  #mayBeAbandoned([run]: WriteCount): boolean {
-    return this.#hasTimeline ? run % TIMELINES !== this.#run % TIMELINES : this.#accepted.size > 0
+  /** An unknown timeline is not abandoned: it may be a later one, which this directory has lost. */
+  #isAbandoned([run]: WriteCount): boolean {
+    if (!this.#hasTimeline) return this.#accepted.size > 0
+    const timeline = run % TIMELINES
+    const known = [...this.#runs, ...this.#accepted.values()].map(([each]) => each % TIMELINES)
+    return timeline !== this.#run % TIMELINES && known.includes(timeline)
   }
 
   #hasAccepted(peer: NodeId, [run, writes]: WriteCount): boolean {
@@ -245,6 +258,13 @@ export function checkProcess(id: NodeId, owner: NodeId = id): void {
 }
 
 export function rollbackError(id: NodeId, evidence: string): RaftError {
+  if (evidence === IS_COPY)
+    return new RaftError(
+      'WRONG_STORAGE',
+      `the directory of the process ${JSON.stringify(id)} is a copy (${evidence}), and is marked as ` +
+        'rejected. Leave that process as it is. For a separate system, restore backups. If this is not a ' +
+        'copy, or now has its own cluster name, set allowRollback to a new label',
+    )
   return new RaftError(
     'WRONG_STORAGE',
     `the directory of the process ${JSON.stringify(id)} was lost or is an old copy (${evidence}), so ` +

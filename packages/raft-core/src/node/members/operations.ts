@@ -1,8 +1,9 @@
 import type { Transport } from '../../contracts/transport.ts'
 import { RaftError } from '../../errors.ts'
 import { changeOptions, type LiveOptions, type NodeOptions } from '../../options.ts'
+import { isReportedLoading } from '../../protocol/catch-up.ts'
 import type { MembershipRefusal } from '../../protocol/membership-change.ts'
-import type { Raft } from '../../protocol/raft.ts'
+import { type Raft, stateOf } from '../../protocol/raft.ts'
 import type { Membership, MembershipChange, NodeId, Peer, Term } from '../../types.ts'
 import { unlessAborted } from '../../waiting.ts'
 import { type NodeContext, addMember, replaceMember, type Replacement } from './add-member.ts'
@@ -152,6 +153,7 @@ export class Operations {
     { signal, expectedIndex, force, isWanted }: MembershipChangeOptions,
   ): Promise<Membership> {
     signal?.throwIfAborted()
+    if (this.#findLoading(changes) !== undefined) await this.#awaitLearners(changes, signal)
     let { deadline } = this.#ticker
     const count = (...types: string[]): number =>
       changes.filter(({ type }) => types.includes(type)).length
@@ -174,6 +176,25 @@ export class Operations {
       ? unlessAborted(changeIfQuorumRemains({ plan, change }, this.#access({})), signal)
       : this.#scheduler.submit(change))
     return this.#scheduler.waitFor(() => this.#membershipOf(term, deadline), signal)
+  }
+
+  /** Returns a learner that the changes would promote, although it is still loading. */
+  #findLoading(changes: readonly MembershipChange[]): NodeId | undefined {
+    return changes
+      .flatMap((change) => (change.type === 'promote-learner' ? change.id : []))
+      .find((id) => isReportedLoading(stateOf(this.#raft), id))
+  }
+
+  /** Rejects unless those learners finish loading within an election timeout. */
+  async #awaitLearners(changes: readonly MembershipChange[], signal?: AbortSignal): Promise<void> {
+    const deadline = this.#ticker.now + this.#options.electionTicks
+    await this.#scheduler.waitFor(() => {
+      const id = this.#findLoading(changes)
+      if (id === undefined) return true
+      if (this.#ticker.now < deadline) return null
+      const why = `${id} has not caught up with the leader, because it is still loading its state`
+      throw this.#refusal({ refused: 'invalid', why })
+    }, signal)
   }
 
   #refusal({ refused, why }: MembershipRefusal): RaftError {

@@ -17,7 +17,7 @@ const BATCH_ENTRIES = 4_096
  * Copies a stopped node's data to an empty storage, which may be a different implementation. The
  * copy includes the node and cluster ids, term, vote, snapshot and log. Memory use is bounded, and
  * the source is not modified. The files of a durable state machine are not copied; keep using the
- * existing files.
+ * existing files. The copy of a rejected storage is rejected too, and the same `clearRejection` starts it.
  *
  * Afterwards, close the source and the target, then reopen the target to start the node. Once the
  * node has run on the target, never use the source again, because the node could vote twice in a

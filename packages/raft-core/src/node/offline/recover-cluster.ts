@@ -26,6 +26,7 @@ import { checkStorage, idFrom, peersFrom } from '../arguments.ts'
 import { createFirstEntries, type FirstCommands } from './first-commands.ts'
 import { checkNoGap, openState } from '../snapshots/inspect-state.ts'
 import { checkOwner } from '../startup/owner.ts'
+import { type RejectionAdvice, RejectionRecord, withoutRejection } from '../startup/rejection.ts'
 import { indexOf } from '../snapshots/state-snapshots.ts'
 
 const NO_STATE_MACHINE =
@@ -58,6 +59,17 @@ export interface RecoveryOptions {
    * commands, and the recovery can be repeated.
    */
   readonly firstCommands?: FirstCommands | undefined
+  /**
+   * Accepts a survivor that was rejected because it has lost acknowledged entries. Pass the token from the
+   * error message. A rejected copy needs no token. In both cases, the recovery clears the rejection.
+   */
+  readonly clearRejection?: string | undefined
+  /**
+   * Names the override in the error about a rejected survivor.
+   *
+   * @internal
+   */
+  readonly rejectionAdvice?: RejectionAdvice | undefined
   /**
    * Accepts a survivor whose own log has not added it yet, or has begun to remove it. The group host
    * knows that no member has a more recent log.
@@ -101,8 +113,9 @@ export interface Recovery {
  *
  * Rejects with:
  *
- * - `RECOVERY_REFUSED` if the storage never belonged to a member, `members` reuses an id, or there
- *   are possibly uncommitted entries and `commitUncertain` is not set. Nothing is changed.
+ * - `RECOVERY_REFUSED` if the storage never belonged to a member, `members` reuses an id, there
+ *   are possibly uncommitted entries and `commitUncertain` is not set, or the member is known to have
+ *   lost entries and `clearRejection` is not set. Nothing is changed.
  * - `WRONG_STORAGE` if the storage belongs to another member or is an incomplete copy, or if
  *   `stateMachine` does not belong to it.
  * - `STATE_MISSING` if the log requires a snapshot or sync point held by `stateMachine`.
@@ -125,16 +138,24 @@ export async function recoverCluster(
     'commitUncertain',
     'stateMachine',
     'firstCommands',
+    'clearRejection',
+    'rejectionAdvice',
     'acceptsNonMember',
     'newClusterId',
   ])
   idFrom('id', options.id)
   peersFrom('members', options.members)
-  checkOptional(options, { commitUncertain: 'boolean', firstCommands: 'function' })
+  checkOptional(options, {
+    commitUncertain: 'boolean',
+    firstCommands: 'function',
+    clearRejection: 'string',
+  })
   const { id, stateMachine, firstCommands } = options
   if (stateMachine) checkMethods('stateMachine', stateMachine, ['apply'])
-  const stored = await storage.load()
-  checkOwner(stored, id)
+  const found = await storage.load()
+  checkOwner(found, id)
+  new RejectionRecord({ ...options, storage }).checkRecovery(found)
+  const stored = withoutRejection(found)
   const { signal } = new AbortController()
   const state = stateMachine && (await openState(stateMachine, { id, stored, signal }))
   const snapshot = state?.snapshot ?? stored.snapshot

@@ -7,31 +7,111 @@
  */
 import type { Stored } from '../../contracts/storage.ts'
 import type { Transport } from '../../contracts/transport.ts'
+import type { Environment } from '../../environment.ts'
 import { RaftError } from '../../errors.ts'
-import type { NodeId } from '../../types.ts'
-import { quote } from '../../warnings.ts'
+import type { NodeId, Peer } from '../../types.ts'
+import { unlessAborted } from '../../waiting.ts'
+import { quote, type Warn } from '../../warnings.ts'
 import { storedMemberships } from './initial-membership.ts'
+import type { RejectionRecord } from './rejection.ts'
+
+/** Limits the wait for a custom transport. Counted in steps, so that a blocked event loop does not use it up. */
+const STEP_MS = 100
+const MAX_STEPS = 100
+
+interface Probe {
+  readonly transport: Transport
+  readonly environment: Pick<Environment, 'every'>
+  readonly warn: Warn
+  readonly signal: AbortSignal
+}
+
+interface Configuration {
+  readonly id: NodeId
+  readonly address: string | undefined
+  /** The initial members, and then the contacts. */
+  readonly configured: readonly Peer[]
+}
 
 /** Returns the address at which a node's peers know it, or undefined if it has no peers. */
 export function addressKnownToPeers(stored: Stored, id: NodeId): string | undefined {
-  const peers = storedMemberships(stored).at(-1)?.membership.peers ?? []
+  const peers = storedPeers(stored)
   return peers.length > 1 ? peers.find((peer) => peer.id === id)?.address : undefined
 }
 
 /**
- * Rejects with `WRONG_STORAGE` if the member runs at its stored address, which becomes the error's
- * `runningAt`.
+ * Rejects with `WRONG_STORAGE` if the member runs at its stored address. The rejection is stored only if the
+ * options name other addresses. Otherwise, the other process may be a predecessor that is still closing,
+ * and a copy would receive no messages anyway.
  */
 export async function checkNotCopy(
-  transport: Transport,
-  id: NodeId,
-  address: string | undefined,
+  stored: Stored,
+  options: Probe & Configuration,
+  rejection: RejectionRecord,
 ): Promise<void> {
-  if (!address || !(await transport.isRunningAt?.(address))) return
+  const { id } = options
+  const runningAt = addressKnownToPeers(stored, id)
+  if (!runningAt || !(await isRunningAt(runningAt, options))) return
+  if (!namesOtherAddresses(options, storedPeers(stored))) throw duplicateError(id, runningAt)
+  const advice = await rejection.store('copy', stored.hardState)
+  const message = `${describeDuplicate(id, runningAt)}, so this data is a copy. ${advice}`
+  throw Object.assign(new RaftError('WRONG_STORAGE', message), { runningAt, rejection: 'copy' })
+}
+
+/** Calls the transport's method of this name. A call that hangs must not keep a real member from starting. */
+export async function isRunningAt(address: string, probe: Probe): Promise<boolean> {
+  const { transport, environment, warn, signal } = probe
+  if (transport.isRunningAt === undefined) return false
+  let stopTimer!: () => void
+  const timeout = new Promise<'timeout'>((resolve) => {
+    let steps = 0
+    stopTimer = environment.every(STEP_MS, () => {
+      if (++steps === MAX_STEPS) resolve('timeout')
+    })
+  })
+  try {
+    const result = await unlessAborted(
+      Promise.race([transport.isRunningAt(address), timeout]),
+      signal,
+    )
+    if (result !== 'timeout') return result
+  } finally {
+    stopTimer()
+  }
+  warn(
+    `the transport's isRunningAt did not settle within ${STEP_MS * MAX_STEPS} ms, so the start continues ` +
+      'without the check for copied data. Give that method a timeout',
+  )
+  return false
+}
+
+/** The error for a start that may succeed later, because nothing was stored. */
+export function duplicateError(id: NodeId, runningAt: string): RaftError {
   const message =
-    `a member with the id ${quote(id)} and the same cluster name is already running at ${quote(address)}, ` +
-    'so this data appears to be a copy, and was not started. Disable automatic restarts of this process, ' +
-    'because it would join the original cluster while that member is down. For a separate system, restore ' +
-    'a backup instead, or change the cluster name if your program sets it'
-  throw Object.assign(new RaftError('WRONG_STORAGE', message), { runningAt: address })
+    `${describeDuplicate(id, runningAt)}, so this one was not started. Either its previous process has ` +
+    'not exited yet, or this data is a copy. For a separate system, restore a backup instead, or change ' +
+    'the cluster name if your program sets it'
+  return Object.assign(new RaftError('WRONG_STORAGE', message), { runningAt })
+}
+
+function describeDuplicate(id: NodeId, address: string): string {
+  return `a member with the id ${quote(id)} and the same cluster name is already running at ${quote(address)}`
+}
+
+/**
+ * Whether the options have a new address for this node, or for every other member that they list. A single
+ * different address proves nothing, because a program keeps its initial list after a member has moved.
+ */
+function namesOtherAddresses(
+  { id, address, configured }: Configuration,
+  peers: readonly Peer[],
+): boolean {
+  if (address && !peers.some((peer) => peer.id === id && peer.address === address)) return true
+  const given = new Map(configured.map((peer) => [peer.id, peer.address]))
+  const listed = peers.filter((peer) => peer.id !== id && given.get(peer.id))
+  return listed.length > 0 && listed.every((peer) => peer.address !== given.get(peer.id))
+}
+
+function storedPeers(stored: Stored): readonly Peer[] {
+  return storedMemberships(stored).at(-1)?.membership.peers ?? []
 }

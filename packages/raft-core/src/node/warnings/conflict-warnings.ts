@@ -1,5 +1,7 @@
+import type { RequestVote } from '../../messages.ts'
 import type { NodeOptions } from '../../options.ts'
-import type { Raft } from '../../protocol/raft.ts'
+import { hasVotedWithoutLog } from '../../protocol/bootstrap.ts'
+import { type Raft, stateOf } from '../../protocol/raft.ts'
 import type { ClusterId, NodeId } from '../../types.ts'
 import type { Warn } from '../../warnings.ts'
 
@@ -11,13 +13,17 @@ const LEADER_TIMEOUTS = 2
 /** Limits the number of remembered nodes. Further nodes are not reported. */
 const MAX_REPORTED = 256
 
-/** Warns once about each conflict with another cluster (see bootstrap.ts and initial-voters.ts). */
+/**
+ * Warns once about each conflict with another cluster, or with an existing one (see bootstrap.ts and
+ * initial-voters.ts).
+ */
 export class ConflictWarnings {
   readonly #raft: Raft
   readonly #options: Pick<NodeOptions, 'electionTicks'>
   readonly #warn: Warn
   readonly #reported = new Set<NodeId>()
   #hasReportedReplacement = false
+  #mayReportVote: boolean
   readonly #isGroup: boolean
   #blockedTicks = 0
   /** The cluster that blocked bootstrap at the previous tick. */
@@ -27,12 +33,26 @@ export class ConflictWarnings {
     raft: Raft,
     options: Pick<NodeOptions, 'electionTicks'>,
     warn: Warn,
-    isGroup: boolean,
+    { isGroup, isHosted }: { readonly isGroup: boolean; readonly isHosted: boolean },
   ) {
     this.#isGroup = isGroup
+    // A group host has its own check for a lost directory, and its replicas often start late.
+    this.#mayReportVote = !isHosted
     this.#raft = raft
     this.#options = options
     this.#warn = warn
+  }
+
+  /** Call this after the protocol has handled the request. */
+  noteVoteRequest(request: RequestVote): void {
+    if (!this.#mayReportVote || !hasVotedWithoutLog(stateOf(this.#raft), request)) return
+    this.#mayReportVote = false
+    this.#warn(
+      `node ${this.#raft.id} has voted in an existing cluster, although it has no log. That is expected ` +
+        'at its first start. If it has run before, its data is lost, and its vote can discard ' +
+        'acknowledged writes: stop it, and call replaceMember. To prevent this, open the storage with ' +
+        'createIfMissing: false after the first start',
+    )
   }
 
   tick(): void {
@@ -66,9 +86,10 @@ export class ConflictWarnings {
 function describeForeign(id: NodeId, other: string, isMember: boolean): string {
   return isMember
     ? `node ${id} rejects its member ${other}, which belongs to another cluster. Both keep their ` +
-        'own data. Check the addresses. After a restore, delete the storage of each member that ' +
-        'differs, and restore it with the same backup, membership and restoredAt as the others. ' +
-        'Otherwise, decide which cluster has the data to keep, and add the other nodes to it with ' +
+        'own data. After a restore, the likely cause is a different restoredAt on each member, such ' +
+        'as new Date(): delete the storage of each member that differs, and restore it with the same ' +
+        'backup, membership and restoredAt as the others. Otherwise, check the addresses. If they are ' +
+        'right, decide which cluster has the data to keep, and add the other nodes to it with ' +
         'addMember, with empty storage and new ids'
     : `node ${id} rejects ${other}, which lists it as a member but belongs to another cluster or is ` +
         `bootstrapping one. If ${other} should join this cluster, call addMember on the leader; ` +
