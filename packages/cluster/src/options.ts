@@ -30,7 +30,7 @@ export interface ClusterOptions
     Partial<NodeOptions>,
     Pick<
       StartOptions<unknown>,
-      'environment' | 'trace' | 'checkInvariants' | 'handOver' | 'signal'
+      'environment' | 'trace' | 'checkInvariants' | 'handOver' | 'clearRejection' | 'signal'
     > {
   /**
    * The data directory. If the directory is empty, the process starts as a new member. Required
@@ -206,6 +206,7 @@ const OWN_OPTIONS: Record<Exclude<keyof MemberOptions<unknown>, keyof NodeOption
   trace: true,
   checkInvariants: true,
   handOver: true,
+  clearRejection: true,
   copyCommands: true,
 }
 
@@ -223,6 +224,7 @@ export function resolveSettings(options: ClusterOptions): Settings {
     preferred: 'boolean',
     waitForMajority: 'boolean',
     workerThread: 'boolean',
+    clearRejection: 'string',
   })
   checkLocationOrStorage(options)
   const zone = optional(nonEmpty)(options.zone, 'zone')

@@ -1,5 +1,5 @@
 import type { AllowUndefined } from '@coracle/raft-core'
-import { warnUnknownCallOptions } from '@coracle/raft-core/internal'
+import { rejectionOf, warnUnknownCallOptions } from '@coracle/raft-core/internal'
 import { consoleLog, guardLog } from '@coracle/raft-core/log'
 import type { RunningMember } from './member/member.ts'
 import { isRemoval } from './member/shutdown.ts'
@@ -16,7 +16,8 @@ import { startInWorker } from './thread/main/start-in-worker.ts'
  *
  * - A TypeError or RangeError if an option is unknown or invalid.
  * - `REMOVED` if the member was removed from the cluster.
- * - `WRONG_STORAGE` if the storage was copied from a running member, or belongs to another cluster.
+ * - `WRONG_STORAGE` if the storage belongs to another cluster, was copied from a running member, or is known
+ *   to have lost entries. In the last two cases, it stays rejected; see `clearRejection`.
  * - Any error from `startNode`.
  *
  * @example
@@ -31,7 +32,8 @@ export async function startMember<Result>(
   const log = guardLog(options.log ?? consoleLog)
   const report = (cause: Error | null): void => {
     if (cause === null || isRemoval(cause)) return
-    const message = `the member has stopped (${String(cause)}). Fix the cause, and restart the process`
+    const advice = rejectionOf(cause) ? '' : '. Fix the cause, and restart the process'
+    const message = `the member has stopped (${String(cause)})${advice}`
     log({ level: 'error', type: 'failed', message })
   }
   member.stopped.then(report, report)

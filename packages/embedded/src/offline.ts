@@ -11,6 +11,7 @@ import {
   type BackupSource,
   checkEmpty,
   recoverMember,
+  type RecoverOptions,
   type RestoreOptions,
   restoreSnapshot,
   unpackBackup,
@@ -28,7 +29,7 @@ import { isFileStorage } from '@coracle/storage-file'
 import { openBackupFile } from './backups/file.ts'
 import { locateLog, openKeys, resolveLocation } from './directory.ts'
 
-export interface RecoverEmbeddedOptions {
+export interface RecoverEmbeddedOptions extends Pick<RecoverOptions, 'clearRejection'> {
   readonly location: string
   /**
    * Amount to add to the revision. History before the new revision is marked as compacted; 0
@@ -39,7 +40,7 @@ export interface RecoverEmbeddedOptions {
 }
 
 export interface RestoreEmbeddedOptions
-  extends RecoverEmbeddedOptions, Pick<RestoreOptions, 'bumpTerm'> {}
+  extends Omit<RecoverEmbeddedOptions, 'clearRejection'>, Pick<RestoreOptions, 'bumpTerm'> {}
 
 export interface RestoreEmbeddedAtOptions extends RestoreEmbeddedOptions, MomentOptions {}
 

@@ -11,6 +11,7 @@ import {
   RaftError,
   recoverCluster,
   type Recovery,
+  type RecoveryOptions,
   type SnapshotMeta,
   type StateMachine,
   type Storage,
@@ -21,6 +22,7 @@ import {
   commitFirstCommands,
   importSnapshot,
   isFileOfVolume,
+  isRejected,
   raise,
 } from '@coracle/raft-core/internal'
 import { checkOptional } from '@coracle/raft-core/checks'
@@ -56,7 +58,7 @@ export interface RestoreOptions extends DataOptions {
   readonly firstCommands?: FirstCommands | undefined
 }
 
-export interface RecoverOptions extends DataOptions {
+export interface RecoverOptions extends DataOptions, Pick<RecoveryOptions, 'clearRejection'> {
   /**
    * The surviving member's state machine, if it is durable or has sync points. After the recovery,
    * open a new instance to start the member.
@@ -210,14 +212,14 @@ export async function checkEmpty(options: DataOptions): Promise<void> {
  * after they stop. To confirm that their writes may be discarded, call this function again. Until
  * the member starts, a repeated call has no other effect, except that it runs `firstCommands` again.
  *
- * Rejects with `RECOVERY_REFUSED` if the directory has no member data, or with `LOCKED` if it is in
- * use.
+ * Rejects with `RECOVERY_REFUSED` if the directory has no member data, or is known to have lost entries
+ * and `clearRejection` is not set. Rejects with `LOCKED` if it is in use.
  *
  * @example
  * await recoverMember({ location: './data' })
  */
 export async function recoverMember(options: RecoverOptions): Promise<Recovery> {
-  checkOptionNames(options, [...DATA_OPTIONS, 'stateMachine'])
+  checkOptionNames(options, [...DATA_OPTIONS, 'stateMachine', 'clearRejection'])
   checkOptional(options, { firstCommands: 'function' })
   const { environment = systemEnvironment(), stateMachine, firstCommands } = options
   checkLocationOrStorage(options)
@@ -238,18 +240,19 @@ export async function recoverMember(options: RecoverOptions): Promise<Recovery> 
     const first: FirstCommands | undefined =
       firstCommands && ((each) => firstCommands({ ...each, stateMachine: original }))
     const { membership, membershipIndex } = data.atStart
-    const { termRuns } = await data.storage.load()
+    const stored = await data.storage.load()
     // Skip recovery if it has already run. Running it again would overwrite `recoveredAt`, which
     // startup uses to detect peers with newer logs.
-    if (data.recoveredAt !== null && termRuns.at(-1)?.from === membershipIndex) {
+    const isRepeated = data.recoveredAt !== null && stored.termRuns.at(-1)?.from === membershipIndex
+    if (isRepeated && !isRejected(stored)) {
       await data.confirmRecovery(id)
       const { last, storage } = data
       if (first) {
-        const stored = await storage.load()
-        const { snapshot } = stored
+        const confirmed = await storage.load()
+        const { snapshot } = confirmed
         const appliedIndex = (await durable?.loadSnapshot({ signal }))?.position.index ?? 0
         const recovered = { storage, snapshot, last, stateMachine: durable, appliedIndex }
-        await commitFirstCommands(first, recovered, stored)
+        await commitFirstCommands(first, recovered, confirmed)
       }
       const position = { term: last.term, index: membershipIndex }
       return { membership, previous: membership, position, knownCommitted: membershipIndex }
@@ -259,6 +262,7 @@ export async function recoverMember(options: RecoverOptions): Promise<Recovery> 
       members: membership.peers.filter((peer) => peer.id === id),
       commitUncertain: true,
       firstCommands: first,
+      clearRejection: options.clearRejection,
       ...(loaded && { stateMachine: loaded }),
     })
   })

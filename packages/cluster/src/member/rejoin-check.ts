@@ -1,3 +1,5 @@
+import { RaftError } from '@coracle/raft-core'
+import { type RejectionRecord, withoutRejection } from '@coracle/raft-core/internal'
 import {
   hasData,
   MAX_CALLERS,
@@ -36,6 +38,7 @@ interface Round {
  */
 export class RejoinCheck {
   readonly #context: MemberContext
+  readonly #rejection: RejectionRecord
   readonly #sinceMs: number
   /**
    * The process ID of each non-member that has contacted this member and has existing data, by
@@ -45,8 +48,9 @@ export class RejoinCheck {
   readonly #silentCallers = new Set<string>()
   #conflicts: Replies = new Map()
 
-  constructor(context: MemberContext) {
+  constructor(context: MemberContext, rejection: RejectionRecord) {
     this.#context = context
+    this.#rejection = rejection
     this.#sinceMs = context.settings.environment.now()
   }
 
@@ -64,9 +68,21 @@ export class RejoinCheck {
 
   /**
    * Resolves with the latest replies once it is safe to start the node. Rejects if the data must
-   * not be used.
+   * not be used, and stores that rejection if the data has proved to be a copy.
    */
   async check(): Promise<Replies> {
+    try {
+      return await this.#awaitPeers()
+    } catch (error) {
+      if (!(error instanceof RaftError && 'runningAt' in error)) throw error
+      const { lifetime, data } = this.#context
+      const { hardState } = withoutRejection(await data.storage.load())
+      const advice = await lifetime.wait(() => this.#rejection.store('copy', hardState))
+      throw new RaftError('WRONG_STORAGE', `${error.message}. ${advice}`)
+    }
+  }
+
+  async #awaitPeers(): Promise<Replies> {
     const { self, settings, lifetime, presence, data } = this.#context
     const waiting = new WaitingLog(self, settings)
     let replies: Replies = new Map()

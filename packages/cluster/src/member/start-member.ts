@@ -1,10 +1,11 @@
 import { type StartedNode, startNode, type Term } from '@coracle/raft-core'
-import { awaitReplay, onAbort } from '@coracle/raft-core/internal'
+import { awaitReplay, onAbort, RejectionRecord } from '@coracle/raft-core/internal'
 import { checkObject } from '@coracle/raft-core/checks'
 import { noNetwork } from '../network/in-process.ts'
 import { socketNetwork } from '../network/sockets.ts'
 import { type MemberOptions, NO_ADDRESS, resolveSettings, type Settings } from '../options.ts'
 import { parseRequest, type Replies, type Reply, type Request } from '../protocol/messages.ts'
+import { REJECTION_ADVICE } from '../protocol/rejection-advice.ts'
 import { streamBackup } from './backup.ts'
 import { Contacts } from './contacts.ts'
 import { shutdownOperations } from './shutdown.ts'
@@ -74,6 +75,14 @@ async function start<Result>(
   })
   const stateMachine = await data.loadSnapshot(options.stateMachine, signal, settings.log)
   const self = { id: await data.identify(environment), address }
+  const rejection = new RejectionRecord({
+    id: self.id,
+    storage: data.storage,
+    clearRejection: options.clearRejection,
+    rejectionAdvice: REJECTION_ADVICE,
+  })
+  // `startNode` checks this too, but a rejected member must not even answer its peers' probes.
+  rejection.check(await data.storage.load())
 
   const presence = new Presence(self, settings, data)
   let stage: { reply(request: Request): Reply | Promise<Reply> } = {
@@ -100,7 +109,7 @@ async function start<Result>(
   }
 
   const bootstrap = data.isEmpty ? new Bootstrap(context) : null
-  const rejoinCheck = data.isEmpty || isAlone ? null : new RejoinCheck(context)
+  const rejoinCheck = data.isEmpty || isAlone ? null : new RejoinCheck(context, rejection)
   stage = bootstrap ?? rejoinCheck ?? stage
   const admission = await bootstrap?.admission()
   const checked: Replies = (await rejoinCheck?.check()) ?? new Map()
@@ -118,6 +127,7 @@ async function start<Result>(
       onSnapshotFailure: (message) =>
         settings.log({ level: 'warn', type: 'snapshot-failed', message }),
       onMistake: (message) => settings.log({ level: 'warn', type: 'mistake', message }),
+      rejectionAdvice: REJECTION_ADVICE,
       maySendProposals: hooks?.maySendProposals,
       signal,
     }),

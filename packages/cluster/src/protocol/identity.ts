@@ -2,6 +2,7 @@
 import { type Membership, type NodeId, type Peer, RaftError } from '@coracle/raft-core'
 import { mayBeSameCluster } from '@coracle/raft-core/internal'
 import { hasData, isRemoved, type MemberReply, type Replies, type Reply } from './messages.ts'
+import { REJECTION_ADVICE } from './rejection-advice.ts'
 
 /**
  * Whether two members belong to the same cluster. A member with an empty log matches any cluster.
@@ -46,17 +47,20 @@ function everyMember({ peers, removed }: Membership): readonly Peer[] {
 /**
  * Throws if another process has this member's ID, because duplicate members could vote twice in one
  * term (§5.2). Does not throw in the original process, which is identified by its address in the
- * membership.
+ * membership. If the other process has that address, the error has it as `runningAt`.
  */
 export function throwIfCopy(self: Peer, listedAddress: string | undefined, replies: Replies): void {
   if (listedAddress === self.address) return
-  const original = [...replies].find(([address, reply]) => repliesAs(self.id, address, reply))
-  if (original === undefined) return
+  const others = [...replies].flatMap(([at, reply]) => (repliesAs(self.id, at, reply) ? at : []))
+  if (others.length === 0) return
+  if (listedAddress !== undefined && others.includes(listedAddress)) {
+    const message = `member ${self.id} also runs at ${listedAddress}, so this directory is a copy`
+    throw Object.assign(new RaftError('WRONG_STORAGE', message), { runningAt: listedAddress })
+  }
+  // Either directory may be the original, as with two copies of a standalone member.
   throw new RaftError(
     'WRONG_STORAGE',
-    `member ${self.id} also runs at ${original[0]}, so one directory is a copy of the other: ` +
-      'move the local directory aside to join as a new member, or stop the other process to relocate the member here. ' +
-      'For a separate cluster with the same state, restore a backup',
+    `member ${self.id} also runs at ${others[0]}, so one directory is a copy of the other. ${REJECTION_ADVICE.copy}`,
   )
 }
 

@@ -113,7 +113,7 @@ function awaitedAfterMove({ self, own, replies }: RejoinState): string | null {
   if (unprobed !== undefined) return `a reply from its former address ${unprobed}`
   const others = repliesOfCluster(own, replies)
   if (others.some(({ heard }) => heard?.includes(self.id)))
-    return `the process at ${former[0]} to stop: it has the same member ID and is still in contact with other members`
+    return `the process at ${former[0]} to stop: it has the same member ID and is still in contact with other members. Unless this member is moving, its directory is a copy: leave that process running, and stop this one permanently`
   const { voters, outgoing } = own.membership
   if (others.length > 0 || [...voters, ...outgoing].every((id) => id === self.id)) return null
   return (
