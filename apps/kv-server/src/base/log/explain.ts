@@ -1,6 +1,7 @@
 /** Summarizes an error and its causes in one line for the operator. */
 import { getSystemErrorMap } from 'node:util'
 import { StorageError } from '@coracle/raft-core'
+import { FIRST_START_ADVICE } from '@coracle/raft-core/internal'
 import { OperatorError } from '../operator-error.ts'
 
 /**
@@ -10,7 +11,8 @@ import { OperatorError } from '../operator-error.ts'
 export function explain(error: unknown): string {
   const chain = causes(error)
   const known = chain.find((each) => each instanceof OperatorError || each instanceof StorageError)
-  if (known !== undefined) return known.message
+  // The server decides by itself whether a start is the first.
+  if (known !== undefined) return known.message.replace(FIRST_START_ADVICE, '')
   const taken = chain.filter((each) => isListenError(each)).find(isPortTaken)
   if (taken !== undefined)
     return `port ${taken.port} on ${taken.address} is already in use by another process`

@@ -59,6 +59,8 @@ export interface ServerConfig extends InitialCluster, Security {
   readonly contacts: readonly Peer[]
   /** Whether to force a new single-member cluster, keeping this member's data. */
   readonly forceNewCluster: boolean
+  /** The token of a stored rejection to clear, or the empty string. */
+  readonly clearRejection: string
   /** Interval between the leader's corruption checks, in milliseconds. 0 disables the checks. */
   readonly corruptCheckMs: number
   /** Check for data corruption before serving clients. */
@@ -151,6 +153,7 @@ export function resolveConfig(
     isRootPasswordStrict: settings['strict-root-password'],
     contacts: [],
     forceNewCluster: settings['force-new-cluster'],
+    clearRejection: settings['clear-rejection'],
     corruptCheckMs: settings['corrupt-check-time'],
     initialCorruptCheck:
       settings['initial-corrupt-check'] || settings['feature-gates'].get(CORRUPT_CHECK) === true,

@@ -16,6 +16,7 @@ export interface ClusterSettings {
   readonly 'discovery-srv': string
   readonly 'discovery-srv-name': string
   readonly 'force-new-cluster': boolean
+  readonly 'clear-rejection': string
   readonly 'strict-reconfig-check': boolean
   readonly 'max-learners': number
   readonly 'initial-corrupt-check': boolean
@@ -64,6 +65,11 @@ export const CLUSTER_FLAGS: FlagsFor<ClusterSettings> = {
   'force-new-cluster': onOff(
     false,
     'force a single-member cluster from the local data; acknowledged writes may be lost',
+  ),
+  'clear-rejection': text(
+    'TOKEN',
+    '',
+    'use a directory that was rejected as a copy or as outdated; acknowledged writes may be lost',
   ),
   'strict-reconfig-check': onOff(true, 'reject membership changes that would cause quorum loss'),
   'max-learners': integer('members', 1, { least: 0 }, 'maximum number of learners in the cluster'),

@@ -4,6 +4,7 @@ import { requestTimeoutMs, type ServerConfig } from '../config/config.ts'
 import { toInitialMembership } from '../peers/addresses.ts'
 import { BootstrapGate } from '../peers/bootstrap-gate.ts'
 import type { StartupContext } from '../peers/context.ts'
+import { rejectionOptions } from './replacement.ts'
 
 export interface NodeParts<Result> extends Pick<
   StartOptions<Result>,
@@ -41,6 +42,7 @@ export async function startMemberNode<Result>(
     // Disable the node's automatic leadership transfer on shutdown. The server transfers leadership
     // earlier, while it is still serving clients.
     handOver: false,
+    ...rejectionOptions(config),
     ...nodeOptions(config),
   })
   return {

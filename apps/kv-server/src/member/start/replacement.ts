@@ -1,5 +1,6 @@
 /** Builds recovery instructions for a member whose data is lost or corrupted. */
 import { InvariantError, RaftError, StorageError } from '@coracle/raft-core'
+import { type RejectionAdvice, rejectionOf } from '@coracle/raft-core/internal'
 import { causes } from '../../base/log/explain.ts'
 import { quoted } from '../../base/text/quoted.ts'
 import type { ServerConfig } from '../config/config.ts'
@@ -12,27 +13,48 @@ type FailedMember = Pick<ServerConfig, 'dataDir' | 'name' | 'advertisePeerUrls' 
  * is needed.
  */
 export async function howToReplace(member: FailedMember, error: unknown): Promise<string> {
+  if (causes(error).some(rejectionOf)) return ''
   if (causes(error).some(isStateMissing)) return howToRepair(member)
   const advice = causes(error)
     .map(adviceAfter)
     .find((each) => each !== null)
   if (advice === undefined) return ''
-  const { dataDir, name, advertisePeerUrls, initialMembers } = member
-  const identity = await readIdentity(dataDir).catch(() => null)
+  const identity = await readIdentity(member.dataDir).catch(() => null)
+  const alone = member.initialMembers.length > 1 ? '' : `. ${howToRestore(member)}`
+  return `${advice}: ${listReplacementSteps(member, identity?.memberId)}${alone}`
+}
+
+/** Returns the options with which raft-core describes and clears a rejection of the data directory. */
+export function rejectionOptions(config: ServerConfig): {
+  readonly clearRejection: string
+  readonly rejectionAdvice: RejectionAdvice
+} {
+  const rejectionAdvice: RejectionAdvice = {
+    copy: 'Leave that member as it is. For a separate cluster, use `coracle snapshot restore`',
+    'lost-log':
+      'If its current directory still exists, use that directory. Otherwise, replace this member: ' +
+      listReplacementSteps(config, config.member.nodeId),
+    override: (token) => `--clear-rejection=${token}`,
+  }
+  return { clearRejection: config.clearRejection, rejectionAdvice }
+}
+
+function listReplacementSteps(
+  { dataDir, name, advertisePeerUrls }: FailedMember,
+  memberId: string | undefined,
+): string {
   const remove =
-    identity === null
+    memberId === undefined
       ? '`etcdctl member remove ID` (`etcdctl member list` has the ID)'
-      : `\`etcdctl member remove ${identity.memberId}\``
+      : `\`etcdctl member remove ${memberId}\``
   const urls = advertisePeerUrls.join(',')
-  const steps = [
+  return [
     `at another member, ${remove}`,
     `and \`etcdctl member add ${quoted(name)} --peer-urls=${quoted(urls)}\`,`,
     `then empty ${dataDir}, and start this one with --initial-cluster-state=existing`,
     'and the --initial-cluster that the second command prints',
     '(both also work with `coracle` in place of `etcdctl`)',
-  ]
-  const alone = initialMembers.length > 1 ? '' : `. ${howToRestore(member)}`
-  return `${advice}: ${steps.join(' ')}${alone}`
+  ].join(' ')
 }
 
 /** Returns instructions for repairing the key-value store from a peer, to append to an error. */

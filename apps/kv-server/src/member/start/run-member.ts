@@ -25,7 +25,7 @@ import { firstSteps } from './first-steps.ts'
 import { tuningGarbageCollection } from './garbage-collection.ts'
 import { hasData } from './has-data.ts'
 import { withRejoin } from './lifecycle.ts'
-import { howToReplace } from './replacement.ts'
+import { howToReplace, rejectionOptions } from './replacement.ts'
 import { systemPlatform } from './server.ts'
 import { openServiceManager, type ServiceManager } from './service-manager.ts'
 import { openState } from './state.ts'
@@ -205,6 +205,7 @@ export async function forceNewCluster(config: ServerConfig, log: Log): Promise<v
     members,
     commitUncertain: true,
     stateMachine: state.stateMachine,
+    ...rejectionOptions(config),
   })
   await recordFence(dataDir, false)
   log.warn(

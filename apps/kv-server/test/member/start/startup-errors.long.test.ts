@@ -1,7 +1,7 @@
 /** Tests the messages and exit codes of startup errors. */
 import { spawnSync } from 'node:child_process'
 import { once } from 'node:events'
-import { mkdir, readdir, rename, rm, truncate, writeFile } from 'node:fs/promises'
+import { cp, mkdir, readdir, rename, rm, truncate, writeFile } from 'node:fs/promises'
 import { createServer } from 'node:net'
 import { dirname, join } from 'node:path'
 import { fileStorage } from '@coracle/storage-file'
@@ -150,10 +150,36 @@ describe('startup errors', () => {
     const refusal = await errorMessageOf(member)
     expect(refusal).toContain(`data directory ${raft} is corrupted: all its data is missing`)
     expect(refusal).toContain(`etcdctl member remove ${id}`)
+    expect(refusal).not.toContain('createIfMissing')
     const url = `http://127.0.0.1:${member.plan.peerPort}`
     expect(refusal).toContain(`etcdctl member add infra1 --peer-urls=${url}`)
     await mkdir(raft)
     expect(await errorMessageOf(member)).toBe(refusal)
+  })
+
+  test('an old copy of the directory stays rejected until --clear-rejection is passed', async () => {
+    // Only the current leader can detect the old copy, so it must not lose its role.
+    await using cluster = await startCluster({ flags: ['--election-timeout=5000'] })
+    const leader = await cluster.leader()
+    const member = cluster.members.find((each) => each !== leader)!
+    const id = await fetchMemberId(member.client)
+    const { dataDir } = member.plan
+    await member.stop()
+    await cp(dataDir, `${dataDir}-old`, { recursive: true })
+    await member.restart()
+    await member.client.put('key', 'acknowledged')
+    await member.stop()
+    await rm(dataDir, { recursive: true })
+    await rename(`${dataDir}-old`, dataDir)
+    expect(await errorMessageOf(member)).toContain('has lost entries that it acknowledged')
+
+    await leader.kill()
+    const refusal = await errorMessageOf(member)
+    expect(refusal).toContain('marked as rejected')
+    expect(refusal.split(`etcdctl member remove ${id}`)).toHaveLength(2)
+    const flag = /--clear-rejection=\S+$/.exec(refusal)![0]
+    expect(await errorMessageOf(member, { flags: ['--force-new-cluster'] })).toContain(flag)
+    await member.restart({ flags: [flag] })
   })
 
   test('fails if the Raft log belongs to another member', async () => {
