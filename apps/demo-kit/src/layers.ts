@@ -17,8 +17,10 @@ const disk = memoryDisk()
 
 export const STORAGES = {
   memory: (): Storage => disk.open(),
-  level: (location: string): Storage => levelStorage({ location }),
-  file: (location: string): Storage => fileStorage({ location }),
+  level: (location: string, createIfMissing = true): Storage =>
+    levelStorage({ location, createIfMissing }),
+  file: (location: string, createIfMissing = true): Storage =>
+    fileStorage({ location, createIfMissing }),
 }
 
 export const TRANSPORTS = {

@@ -18,20 +18,21 @@ import { formatMetrics } from '@coracle/raft-core'
 const config = JSON.parse(process.argv[2] ?? '') as MemberConfig & {
   readonly restore?: { readonly path: string; readonly timeMs: number }
 }
-const { id, peers } = config
+const { id, peers, directory, isFirstStart } = config
 const listen = { host: HOST, port: config.raftPort }
 const isInitialMember = peers.some((peer) => peer.id === id)
 
 // Every member restores the same backup with the same time, and then starts as usual.
 if (config.restore !== undefined) {
   const { path, timeMs } = config.restore
-  await using empty = STORAGES[config.storage](config.directory)
+  await using empty = STORAGES[config.storage](directory)
   const options = { id, membership: peers, restoredAt: new Date(timeMs) }
   await restoreKvStore(empty, createReadStream(path), options)
 }
 
 // These resources are closed in reverse order at the end of the program.
-await using storage = STORAGES[config.storage](config.directory)
+// A member that has lost its directory must be replaced, so only its first start may create one.
+await using storage = STORAGES[config.storage](directory, isFirstStart)
 await using transport = TRANSPORTS[config.transport]({ id, cluster: 'demo-kv', listen })
 await using kv = await startKvStore({
   id,
