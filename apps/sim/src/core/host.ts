@@ -7,6 +7,7 @@ import {
   startKvStore,
 } from '@coracle/kv-state-machine'
 import { describeEvent, type NodeId, type Peer } from '@coracle/raft-core'
+import { rejectionOf } from '@coracle/raft-core/internal'
 import { SimulatedHost } from '../harness/host.ts'
 import type { Process } from '../harness/process.ts'
 import { succeeds } from '../harness/requests.ts'
@@ -34,6 +35,9 @@ export class Host extends SimulatedHost<RunningKvStore, World> {
   readonly warnings: string[] = []
   /** Whether the host is allowed to serve a second cluster, so that clients must avoid it. */
   isForeign = false
+  /** Set by a scenario that gives the host a lost or copied disk. */
+  mayBeRejected = false
+  isRejected = false
   #configuration: Configuration = {}
 
   constructor(world: World, id: NodeId) {
@@ -67,7 +71,15 @@ export class Host extends SimulatedHost<RunningKvStore, World> {
 
   /** Starts a new process with the previous configuration, unless the host is up. */
   resume(): void {
-    if (!this.isUp) this.world.spawn(this.start(this.#configuration))
+    if (!this.isUp) this.startInBackground(this.#configuration)
+  }
+
+  startInBackground(configuration: Configuration): void {
+    this.world.spawn(
+      this.start(configuration).catch((cause: unknown) => {
+        if (!this.#noteRejection(cause)) throw cause
+      }),
+    )
   }
 
   /** Starts a new process. Rejects if `startKvStore` does. */
@@ -81,12 +93,20 @@ export class Host extends SimulatedHost<RunningKvStore, World> {
           resolve(kv)
           return await kv.node.stopped
         },
-        exited: (cause, wasReady) =>
-          wasReady
-            ? this.world.violated('no unexpected stop', `${this.id} stopped: ${String(cause)}`)
-            : reject(cause),
+        exited: (cause, wasReady) => {
+          if (!wasReady) reject(cause)
+          else if (!this.#noteRejection(cause))
+            this.world.violated('no unexpected stop', `${this.id} stopped: ${String(cause)}`)
+        },
       })
     })
+  }
+
+  /** Returns whether the cause of an exit is an expected rejection. */
+  #noteRejection(cause: unknown): boolean {
+    const isExpected = this.mayBeRejected && rejectionOf(cause) !== undefined
+    this.isRejected ||= isExpected
+    return isExpected
   }
 
   async #startStore(

@@ -5,6 +5,7 @@ import { succeeds } from '../harness/requests.ts'
 import { ELECTION_MS } from '../operator/world.ts'
 import { type Deployment, listOf } from './deployment.ts'
 import { type Configuration, Host } from './host.ts'
+import { copyForStaging, loseDisk } from './rejections.ts'
 
 /** When a scenario resolves, all of the deployment's hosts must belong to one cluster. */
 export type Scenario = (deployment: Deployment) => Promise<void>
@@ -90,6 +91,10 @@ export const SCENARIOS: Readonly<Record<string, Scenario>> = {
     await deployment.start(erased, configure)
     await deployment.invariants.checkProgress()
   },
+
+  'a member loses its disk': loseDisk,
+
+  'the directories are copied': copyForStaging,
 
   async 'members move'(deployment) {
     const { world } = deployment

@@ -235,7 +235,7 @@ async function checkName(
     using held = await host.call('hold', (running) => running.hold(name))
     const replica = held?.group
     const cluster = (replica?.lineage() ?? host.stored.get(name)?.lineage)?.cluster
-    const writes = cluster === undefined ? null : await replica?.machine.read(replica.node)
+    const writes = cluster === undefined ? null : replica && (await readPatiently(replica))
     if (replica === undefined || cluster === undefined || !writes) continue
     if (String(states.get(cluster) ?? writes) !== String(writes))
       world.violated('replicas agree', `${name} differs on ${id}`)
@@ -246,6 +246,11 @@ async function checkName(
     if (isIntact && !history.mayBeDeleted(cluster)) checkMembers(hosts, name, replica)
   }
   history.checkWrites(states)
+}
+
+/** The first read may time out while the other replicas load and elect a leader. */
+async function readPatiently({ machine, node }: Replica): Promise<readonly number[] | null> {
+  return (await machine.read(node)) ?? (await machine.read(node)) ?? (await machine.read(node))
 }
 
 function checkMembers(hosts: readonly Host[], name: string, { node, lineage }: Replica): void {

@@ -173,7 +173,12 @@ export class Host extends SimulatedHost<RunningGroupHost<Replica>, World> {
   }
 
   resume(): void {
-    if (this.isUp || this.hasDetectedRollback || this.#isRetired || this.#isClosed) return
+    if (!this.hasDetectedRollback) this.startIfDown()
+  }
+
+  /** Unlike `resume`, also starts a host that has detected a rollback. */
+  startIfDown(): void {
+    if (this.isUp || this.#isRetired || this.#isClosed) return
     this.launch({
       main: async (process, ready) => {
         const host = await this.#startHost(process)

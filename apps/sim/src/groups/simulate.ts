@@ -1,10 +1,11 @@
+import { superviseRejected } from '../harness/supervisor.ts'
 import { World } from '../operator/world.ts'
 import type { Report } from '../report.ts'
 import { awaitConvergence, withAwakeLimit } from './convergence.ts'
 import { Deployment } from './deployment.ts'
 import { operateConcurrently } from './emergencies.ts'
 import { Group } from './group.ts'
-import { drawUnloading, emptyDirectory, type Host, RECOVERY_TIMEOUTS } from './host.ts'
+import { drawUnloading, emptyDirectory, Host, RECOVERY_TIMEOUTS } from './host.ts'
 import { injectOutage } from './outages.ts'
 import { awaitRest } from './rest.ts'
 
@@ -77,10 +78,11 @@ async function operate(world: World): Promise<void> {
   await Promise.all(Array.from(groups, (group) => group.use((invariants) => invariants.finish())))
 }
 
-/** The first three faults change the deployment permanently. */
+/** Some of these faults change the deployment permanently. */
 function drawLastFault({ random }: World): (deployment: Deployment) => Promise<void> {
   if (random.chance(0.3)) return loseDirectory
   if (random.chance(0.3)) return restoreSingleDirectories
+  if (random.chance(0.2)) return copyForStaging
   return random.chance(0.3) ? forgetAllowRollback : injectOutage
 }
 
@@ -193,8 +195,36 @@ async function loseDirectory(deployment: Deployment): Promise<void> {
     await world.sleepTimeouts(world.random.exponential(2))
     lost.resume()
     await world.eventually(`${lost.id} has detected its rollback`, () => lost.hasDetectedRollback)
-    const replacement = await deployment.addHost()
-    await Promise.all(groups.map((group) => group.move(lost, replacement)))
-    await deployment.setHosts(deployment.hosts.filter((host) => host !== lost))
+    await supervise(world, [lost], async () => {
+      const replacement = await deployment.addHost()
+      await Promise.all(groups.map((group) => group.move(lost, replacement)))
+      await deployment.setHosts(deployment.hosts.filter((host) => host !== lost))
+    })
   }, FAULT_TIMEOUTS)
+}
+
+/** Starts copies of all directories at new addresses, and then restarts the originals one at a time. */
+async function copyForStaging({ world, hosts }: Deployment): Promise<void> {
+  const peers = hosts.map(({ id }) => ({ id, address: `${id}:staging` }))
+  const copies = hosts.map((host) => {
+    const copy = new Host(world, host.id, {})
+    copy.moveTo(`${host.id}:staging`)
+    Object.assign(copy, { peers, directory: host.copyDirectory(), isRolledBack: true })
+    copy.resume()
+    return copy
+  })
+  world.record('fault: all directories are copied', '')
+  await world.eventually('the copies were rejected', () =>
+    copies.every((copy) => copy.hasDetectedRollback),
+  )
+  await supervise(world, copies, async () => {
+    for (const host of hosts) {
+      await host.whileClosed(() => world.sleepTimeouts(3))
+      host.resume()
+    }
+  })
+}
+
+function supervise(world: World, hosts: readonly Host[], work: () => Promise<void>): Promise<void> {
+  return superviseRejected(world, { hosts, start: (host) => host.startIfDown() }, work)
 }

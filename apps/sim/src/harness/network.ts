@@ -203,6 +203,11 @@ export class AddressNetwork extends VirtualNetwork {
             onUp: (name) => peerStatus !== 'none' && isCurrent(name) && handlers.onUp?.(idOf(name)),
           }),
         ),
+      isRunningAt: async (address) => {
+        const name = nameOf({ id, address: this.dns.route(address) }, cluster)
+        const isCut = this.isCut(own, name) || this.isCut(name, own)
+        return name !== own && !isCut && this.handlersOf(name) !== null
+      },
       setPeers(all) {
         peers = new Map(all.map((peer) => [peer.id, peer.address]))
       },

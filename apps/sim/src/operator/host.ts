@@ -4,6 +4,7 @@ import {
   type RunningMember,
   startMember,
 } from '@coracle/cluster'
+import { rejectionOf } from '@coracle/raft-core/internal'
 import { DatabaseMachine } from '../harness/database-machine.ts'
 import { SimulatedHost } from '../harness/host.ts'
 import type { View } from '../harness/invariants.ts'
@@ -29,6 +30,7 @@ export class Host extends SimulatedHost<RunningMember<number>, World> {
    */
   mayBootstrapWithout: string | null = null
   #stateMachine = this.#openMachine()
+  #options: ClusterOptions = {}
 
   /** The running member, or null while it is starting, closing or stopped. */
   get member(): RunningMember<number> | null {
@@ -55,6 +57,7 @@ export class Host extends SimulatedHost<RunningMember<number>, World> {
 
   start(options: ClusterOptions, onServing?: (member: RunningMember<number>) => void): void {
     const { world, address } = this
+    this.#options = options
     this.errorCode = null
     this.warnings = []
     this.#stateMachine = this.#openMachine()
@@ -92,6 +95,11 @@ export class Host extends SimulatedHost<RunningMember<number>, World> {
     })
   }
 
+  /** Starts the stopped member with its previous options. */
+  restart(): void {
+    this.start(this.#options)
+  }
+
   async close(): Promise<void> {
     const { member } = this
     this.world.record('operator: close', this.address)
@@ -116,7 +124,8 @@ export class Host extends SimulatedHost<RunningMember<number>, World> {
     this.warnings.push(cause.message)
     this.errorCode = 'code' in cause ? String(cause.code) : cause.name
     this.world.record(`ending: ${this.errorCode}`, `${this.address}: ${cause.message}`)
-    if (!this.mayBeRejected || !['WRONG_STORAGE', 'REMOVED'].includes(this.errorCode))
+    const isRejection = rejectionOf(cause) || ['WRONG_STORAGE', 'REMOVED'].includes(this.errorCode)
+    if (!this.mayBeRejected || !isRejection)
       this.world.violated('no unexpected stop', `${this.address} stopped: ${String(cause)}`)
   }
 }

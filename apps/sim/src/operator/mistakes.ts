@@ -2,6 +2,7 @@
  * Scenarios in which the operator makes a mistake. The misconfigured member must exit or wait
  * without harming the cluster, and the recovery procedure must work.
  */
+import { superviseRejected } from '../harness/supervisor.ts'
 import { bootstrap, restore, runStandalone } from './bootstraps.ts'
 import { Deployment } from './deployment.ts'
 import type { Host } from './host.ts'
@@ -57,6 +58,37 @@ export const MISTAKES: Readonly<Record<string, Operation>> = {
     original.mayBeRejected = true
     deployment.start(original)
     await awaitRejections([original], deployment)
+  },
+
+  /**
+   * A member restarts with an old copy of its disk. Once it has been rejected, it must stay out until the
+   * operator empties its directory. It then replaces its former ID.
+   */
+  async 'restart a member with an old disk'(deployment) {
+    const { world, hosts } = deployment
+    // Only a leader can detect the old copy, so none may be lost in between.
+    if (world.plan.loss > 0 || hosts.length !== 3) return false
+    const host = world.random.pick(hosts)
+    const oldCopy = deployment.createHost()
+    host.copyDiskTo(oldCopy)
+    await deployment.checkProgress()
+    if (host.member?.node.status().role !== 'follower') return false
+    oldCopy.copyDiskTo(host)
+    host.mayBeRejected = true
+    deployment.start(host)
+    await world.eventually(
+      `${host.address} has started or exited`,
+      () => !host.isUp || !!host.member,
+    )
+    if (!host.isUp) {
+      deployment.drop(host)
+      await awaitRejections([host], deployment)
+      deployment.hosts.push(host)
+      host.wipe()
+      await deployment.startAll([host])
+    }
+    host.mayBeRejected = false
+    return undefined
   },
 
   async 'add a member with standalone data'(deployment) {
@@ -289,7 +321,9 @@ export const MISTAKES: Readonly<Record<string, Operation>> = {
   },
 }
 
-async function awaitRejections(hosts: readonly Host[], { world }: Deployment): Promise<void> {
+/** Waits until the hosts have exited, and then keeps restarting them while each member restarts. */
+async function awaitRejections(hosts: readonly Host[], deployment: Deployment): Promise<void> {
+  const { world } = deployment
   await world.eventually(
     `${hosts.map(({ address }) => address).join()} exited with an error`,
     () => {
@@ -298,6 +332,13 @@ async function awaitRejections(hosts: readonly Host[], { world }: Deployment): P
       return hosts.every(({ errorCode }) => errorCode !== null)
     },
   )
+  await superviseRejected(world, { hosts, start: (host) => host.restart() }, async () => {
+    for (const host of world.random.shuffle(deployment.hosts)) {
+      host.crash()
+      await world.sleepTimeouts(6)
+      await deployment.startAll([host])
+    }
+  })
 }
 
 function nextName({ world }: Deployment): string {

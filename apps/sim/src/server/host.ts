@@ -1,4 +1,5 @@
 import { type Storage, StorageError } from '@coracle/raft-core'
+import { rejectionOf } from '@coracle/raft-core/internal'
 import * as server from '@coracle/server/startup'
 import { VirtualDisk, VirtualFiles } from '@coracle/simulator/world'
 import { SimulatedHost } from '../harness/host.ts'
@@ -183,7 +184,8 @@ export class Host extends SimulatedHost<Member, World> {
         if (signal.aborted && (cause === undefined || cause === signal.reason)) return
         this.complaint = String(cause)
         world.record('exit', `${this.name}: ${this.complaint}`)
-        if (!(cause instanceof server.DirectoryError) || !this.expectedExit?.test(cause.message))
+        const isRejection = cause instanceof server.DirectoryError || rejectionOf(cause)
+        if (!isRejection || !this.expectedExit?.test((cause as Error).message))
           world.violated('no unexpected stop', `${this.name} stopped: ${this.complaint}`)
       },
     })

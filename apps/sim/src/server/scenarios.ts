@@ -1,6 +1,7 @@
 /** Procedures and mistakes. Each starts from a converged cluster, and must lead to another. */
+import { superviseRejected } from '../harness/supervisor.ts'
 import type { Deployment } from './deployment.ts'
-import type { Host } from './host.ts'
+import { Host } from './host.ts'
 import type { Member } from './member.ts'
 import { addMember, confirmDataIsGone, removeMember, restoreSnapshot } from './operator.ts'
 
@@ -19,6 +20,7 @@ const OTHER_ORIGIN = /restore all members from the same file/
 export const SCENARIOS: Readonly<Record<string, Scenario>> = {
   'lost disk': { sizes: [3, 5], run: loseDisk },
   'copied disk': { sizes: [3, 5], run: copyDisk },
+  'copied member': { sizes: [3, 5], run: copyMember },
   'scale up': { sizes: [1, 3], run: scaleUp },
   'new address': { sizes: [1, 3, 5], run: move },
   'mistyped address': { sizes: [1, 3, 5], run: mistypeAddress },
@@ -74,6 +76,26 @@ async function copyDisk(deployment: Deployment): Promise<void> {
   victim.wipe()
   if (world.plan.autoJoin) await deployment.underFaults(() => startEach(deployment, [victim]))
   else await replace(deployment, victim)
+}
+
+/** A copy of a member starts at another URL, and must stay out while its original is down. */
+async function copyMember(deployment: Deployment): Promise<void> {
+  const { world, hosts } = deployment
+  const original = world.random.pick(hosts)
+  const copy = new Host(world, original.name)
+  copy.moveTo(`${original.address}-copy`)
+  original.copyDiskTo(copy)
+  copy.expectedExit = /this data is a copy/
+  copy.start(deployment.flags('new', hosts.with(hosts.indexOf(original), copy)))
+  await world.eventually('the copy is rejected', () => /is a copy/.test(copy.complaint))
+  await superviseRejected(world, { hosts: [copy], start: (host) => host.resume() }, async () => {
+    original.stop()
+    await deployment.underFaults(async () => {
+      await world.sleepUpTo(10_000)
+      await startEach(deployment, [original])
+    })
+  })
+  copy.stop()
 }
 
 async function replace(deployment: Deployment, host: Host): Promise<void> {
