@@ -28,7 +28,7 @@ test('options.md lists every option and its default', async () => {
 test('README.md lists every error code', async () => {
   const readme = await textOf('README.md')
   const errors = await textOf('src/errors.ts')
-  const codes = [...errors.matchAll(/^ {2}\| '(\w+)'$/gm)].map(([, code]) => code)
+  const codes = [...errors.matchAll(/[=|] '([A-Z_]+)'/g)].map(([, code]) => code)
   expect(codes.length).toBeGreaterThan(5)
   for (const code of codes) expect(readme).toContain(`\`${code}\``)
 })
