@@ -13,6 +13,7 @@ import type { HeartbeatReply } from '../messages.ts'
 import type { NodeId } from '../types.ts'
 import { isRecentlyActive } from './check-quorum.ts'
 import type { Progress } from './progress.ts'
+import { isVoter } from './quorum.ts'
 import { membership, progressOf, type RaftState, reportedPriority } from './state.ts'
 
 /** After this many slow rounds, the peer's pace is accepted, so that a slow link cannot prevent a promotion. */
@@ -20,12 +21,13 @@ const MAX_SLOW_ROUNDS = 10
 
 /**
  * Returns the fields in which a reply describes its sender. A learner is loading until it has applied its
- * membership. Priority 0 cannot express that, because a node that is merely busy reports it too.
+ * membership. Priority 0 cannot express that, because a node that is merely busy reports it too. A
+ * snapshot from before the learner was added does not list it, so every node that is not a voter counts.
  */
 export function reportedState(raft: RaftState): Pick<HeartbeatReply, 'priority' | 'standby'> {
   const isLoading =
     raft.appliedIndex < Math.max(raft.memberships.currentIndex, raft.log.compacted.index) &&
-    membership(raft).learners.includes(raft.id)
+    !isVoter(membership(raft), raft.id)
   return isLoading ? { standby: true } : reportedPriority(raft)
 }
 

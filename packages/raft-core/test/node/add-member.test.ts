@@ -205,6 +205,26 @@ describe('the explicit promotion of a learner that is loading', () => {
     })
   })
 
+  test('is rejected at every moment, even if its snapshot does not list it', async () => {
+    await using world = await World.of(ids, { keepEntries: 0 })
+    const { node } = world.at('a')
+    watchOutcome(node.propose(text('x')))
+    await world.settle()
+    watchOutcome(node.snapshot())
+    const { machine } = await world.start('d', { contacts: [{ id: 'a', address: 'at-a' }] })
+    vi.spyOn(machine, 'restore').mockImplementation(() => machine.applies.pass())
+    machine.applies.isShut = true
+    // The call is queued together with each reply of the learner.
+    world.loses = ({ from }) => {
+      if (from === 'd') watchOutcome(node.changeMembership(promote))
+      return false
+    }
+    watchOutcome(node.changeMembership([{ type: 'add-learner', peer: d }]))
+    await world.tick(15)
+    expect(world.at('d').node.status().isRestoring).toBe(true)
+    expect(node.status().membership.learners).toEqual(['d'])
+  })
+
   test('succeeds if the learner has finished since its latest reply', async () => {
     await using world = await startLoading()
     world.at('d').machine.applies.open()

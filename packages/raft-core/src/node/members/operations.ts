@@ -161,6 +161,11 @@ export class Operations {
     const shrinks = count('remove', 'demote-voter') > count('promote-learner')
     const change = (): Term => {
       if (isWanted?.() === false) throw new RaftError('PROPOSAL_DROPPED', 'the caller has given up')
+      const loading = this.#findLoading(changes)
+      if (loading !== undefined) {
+        const why = `${loading} has not caught up with the leader, because it is still loading its state`
+        throw this.#refusal({ refused: 'invalid', why })
+      }
       const outcome = this.#raft.changeMembership(changes, expectedIndex ?? null)
       if ('refused' in outcome) throw this.#refusal(outcome)
       // The quorum check may have used up the time.
@@ -185,16 +190,12 @@ export class Operations {
       .find((id) => isReportedLoading(stateOf(this.#raft), id))
   }
 
-  /** Rejects unless those learners finish loading within an election timeout. */
+  /** Gives those learners an election timeout to finish. */
   async #awaitLearners(changes: readonly MembershipChange[], signal?: AbortSignal): Promise<void> {
     const deadline = this.#ticker.now + this.#options.electionTicks
-    await this.#scheduler.waitFor(() => {
-      const id = this.#findLoading(changes)
-      if (id === undefined) return true
-      if (this.#ticker.now < deadline) return null
-      const why = `${id} has not caught up with the leader, because it is still loading its state`
-      throw this.#refusal({ refused: 'invalid', why })
-    }, signal)
+    const isWaiting = (): boolean =>
+      this.#findLoading(changes) !== undefined && this.#ticker.now < deadline
+    await this.#scheduler.waitFor(() => (isWaiting() ? null : true), signal)
   }
 
   #refusal({ refused, why }: MembershipRefusal): RaftError {
