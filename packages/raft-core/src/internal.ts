@@ -39,7 +39,7 @@ export {
   mayBeSameCluster,
 } from './node/startup/owner.ts'
 export {
-  isRejected,
+  findRejection,
   NODE_ADVICE,
   type RejectionAdvice,
   rejectionOf,

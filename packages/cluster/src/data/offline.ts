@@ -20,9 +20,9 @@ import {
 import {
   checkBumps,
   commitFirstCommands,
+  findRejection,
   importSnapshot,
   isFileOfVolume,
-  isRejected,
   raise,
 } from '@coracle/raft-core/internal'
 import { checkOptional } from '@coracle/raft-core/checks'
@@ -244,7 +244,7 @@ export async function recoverMember(options: RecoverOptions): Promise<Recovery> 
     // Skip recovery if it has already run. Running it again would overwrite `recoveredAt`, which
     // startup uses to detect peers with newer logs.
     const isRepeated = data.recoveredAt !== null && stored.termRuns.at(-1)?.from === membershipIndex
-    if (isRepeated && !isRejected(stored)) {
+    if (isRepeated && findRejection(stored) === null) {
       await data.confirmRecovery(id)
       const { last, storage } = data
       if (first) {

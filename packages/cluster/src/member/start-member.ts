@@ -81,7 +81,7 @@ async function start<Result>(
     clearRejection: options.clearRejection,
     rejectionAdvice: REJECTION_ADVICE,
   })
-  // `startNode` checks this too, but a rejected member must not even answer its peers' probes.
+  // `startNode` checks this too, but a rejected member must not even respond to its peers' probes.
   rejection.check(await data.storage.load())
 
   const presence = new Presence(self, settings, data)

@@ -4,9 +4,10 @@ import { NODE_ADVICE, type RejectionAdvice } from '@coracle/raft-core/internal'
 export const REJECTION_ADVICE: RejectionAdvice = {
   ...NODE_ADVICE,
   copy:
-    'Leave that member as it is, and move the local directory aside to join as a new member. ' +
-    'For a separate cluster with the same state, restore a backup',
+    'Leave the original as it is. For a separate cluster, set another name and other founders, and restore ' +
+    'a backup. To add the machine with the copy to the running cluster instead, move its directory aside',
+  copyException: 'If it is not a copy, or now has its own name and founders',
   'lost-log':
-    'If its current directory still exists, use that directory. Otherwise, move the local directory ' +
-    'aside to join as a new member',
+    'If you still have the up-to-date directory, start from it. Otherwise, move the local directory aside ' +
+    'to join as a new member. If the others have no quorum, recover the one with the most recent log',
 }

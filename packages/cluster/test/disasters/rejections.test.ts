@@ -33,15 +33,19 @@ test('a rejected copy does not replace its original, unless the operator clears 
   await count(a)
   await copyRunning(a, copy)
   const error = await copy.start(asDuplicate(network)).catch((cause: unknown) => cause)
-  expect(String(error)).toMatch(/also runs at a, so this directory is a copy.*Leave that member/)
+  expect(String(error)).toMatch(/also runs at a, so this directory is a copy.*Leave the original/)
   await crashAll([a])
   await expect(copy.start()).rejects.toMatchObject({
     code: 'WRONG_STORAGE',
-    message: expect.stringMatching(/is a copy.*move the local directory aside/),
+    message: expect.stringMatching(/is a copy.*another name.*move its directory aside/),
   })
   await copy.start({ clearRejection: tokenIn(error) })
   expect(await count(copy)).toBe(2)
   await eventually(() => expect(votersAt(copy)).toBe('bcd'))
+})
+
+test('clearRejection must be a token', async () => {
+  await expect(start({ clearRejection: true as never })).rejects.toThrow(TypeError)
 })
 
 test('recoverMember accepts a rejected copy', async () => {

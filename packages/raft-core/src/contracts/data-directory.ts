@@ -49,12 +49,13 @@ function describeCorruption(what: string): string {
 }
 
 /**
- * Ends the message of {@link lostDataError}. A program with its own procedure removes it.
+ * The suffix of the message of {@link lostDataError}. A program with its own procedure removes it.
  *
  * @internal
  */
 export const FIRST_START_ADVICE: string =
-  ' if it has run before: start a node with a new id, and call replaceMember on the leader. ' +
+  ' if it has run before: start a node with a new id, and call replaceMember on the leader, or move ' +
+  'the groups of a host to it. Without a quorum, recover another member instead. ' +
   'If it has never run, pass createIfMissing: true for its first start only'
 
 /**

@@ -198,10 +198,12 @@ export class Host<Group extends HostedGroup> implements HostContext<Group> {
     if (isAdmitted) this.#suspected.delete(from)
     else if (!this.#suspected.has(from)) {
       this.#suspected.add(from)
-      this.warn(
+      const message =
         `messages from ${JSON.stringify(from)} are dropped, because its directory or this one is an old copy. ` +
-          'If it does not come up in status().peers, start the copy with a new allowRollback label',
-      )
+        'If a separate system was started from copies, stop that system, and give it another cluster name. ' +
+        'Otherwise, if the process does not come up in status().peers, start the copy with a new allowRollback label'
+      // The envelopes of a process and of its copy can alternate.
+      this.shared.limitWarning('copy', message, this.warn)
     }
     return isAdmitted
   }

@@ -22,7 +22,7 @@ const NO_ENTRIES: readonly Entry[] = Object.freeze([])
  * misconfiguration.
  */
 const LOG_CONFLICT =
-  'the log of the leader conflicts with committed entries of this node: the two belong to different clusters, or one of them has lost data'
+  'the log of the leader conflicts with committed entries of this node: the two belong to different clusters, or one of them has lost data. Copy the data of both first, because this node may have the only copy of acknowledged writes'
 
 // Leader-side functions.
 

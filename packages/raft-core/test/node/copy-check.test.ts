@@ -38,7 +38,17 @@ test.each([
   ['the stored address of a peer', true, { address: 'at-b' }],
   ['a new address', true, { address: 'new-a', contacts: [at('b')] }],
   ['new addresses in membership', true, { membership: staged('abc') }],
-  ['new addresses in contacts', true, { membership: [at('a'), at('b')], contacts: staged('b') }],
+  ['new addresses in contacts', true, { membership: [at('b')], contacts: staged('b') }],
+  [
+    'its stored address, and peers that have moved',
+    false,
+    { address: 'at-a', contacts: staged('bc') },
+  ],
+  [
+    'an initial list whose other members have moved',
+    false,
+    { membership: [at('a'), ...staged('b')] },
+  ],
 ])('a duplicate with %s stays rejected: %s', async (_, isStored, options) => {
   await using world = await World.of(['a', 'b', 'c'])
   world.transportTraits = { isRunningAt }

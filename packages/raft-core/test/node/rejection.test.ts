@@ -1,7 +1,8 @@
 import { describe, expect, test } from 'vitest'
 import { copyStorage, InvariantError, recoverCluster } from '../../src/index.ts'
+import { lostDataError } from '../../src/internal.ts'
 import { Disk } from '../support/disk.ts'
-import { heartbeat, text, voters } from '../support/messages.ts'
+import { heartbeat, requestVote, text, voters } from '../support/messages.ts'
 import { TestStorage, watchOutcome, World } from '../support/world.ts'
 
 const ids = ['a', 'b', 'c']
@@ -78,11 +79,16 @@ describe('a node that has lost acknowledged entries', () => {
     storage.appends.isShut = true
     world.sent.length = 0
     await world.tick(3, ['a'])
+    world.isolate('a', 'c')
+    await world.deliver(requestVote({ from: 'c', to: 'b', term: 9, last: [2, 2], transfer: true }))
+    await world.tick(30, ['c'])
     expect(outcomes.map((each) => each.state())).toEqual(['waiting', 'waiting'])
     expect([...warnings, ...world.sent.filter(({ from }) => from === 'b')]).toEqual([])
     storage.appends.open()
     await world.settle()
     expect(outcomes.map((each) => each.state())).toEqual(['done', 'failed'])
+    expect(storage.disk.hardState.votedFor).toBeNull()
+    expect(node.status().term).toBe(2)
   })
 
   test('stays rejected if it is closed during that write', async () => {
@@ -104,7 +110,7 @@ describe('a node that has lost acknowledged entries', () => {
     await world.tick(2)
     const reason = fault === 'fails' ? 'Error: no space' : 'the write has timed out'
     expect((await node.stopped)?.message).toContain(
-      `That could not be recorded (${reason}), so keep this process stopped. If its current data`,
+      `That could not be recorded (${reason}), so keep this process stopped. If you still have`,
     )
   })
 
@@ -119,6 +125,13 @@ describe('a node that has lost acknowledged entries', () => {
     expect(storage.disk.owner?.node).toBe('b')
     const restarted = await world.restart('b', { clearRejection })
     expect(restarted.node.status()).toMatchObject({ term: 3, commitIndex: 1, lastIndex: 1 })
+  })
+
+  test('is rejected if it was added later, and so has no entry at all', async () => {
+    await using world = new World()
+    await world.start('d', { contacts: membership.peers })
+    await world.deliver(heartbeat({ from: 'a', to: 'd', term: 3, commit: 9 }))
+    await expect(world.restart('d')).rejects.toThrow(/lost entries.*marked as rejected/)
   })
 
   test('catches up after clearRejection, if the leader has been elected again', async () => {
@@ -142,6 +155,16 @@ describe('a node that has lost acknowledged entries', () => {
     expect(error.message).toContain('lost entries')
     await world.restart('b', { clearRejection: next })
   })
+})
+
+test('the token of a lost log does not clear a loss in a later term', async () => {
+  await using world = await rejectFollower()
+  const clearRejection = await findToken(world)
+  world.isolate('b')
+  const { node } = await world.start('b', { membership })
+  await world.deliver(heartbeat({ from: 'c', to: 'b', term: 9, commit: 99 }))
+  expect(await node.stopped).toBeInstanceOf(InvariantError)
+  await expect(world.restart('b', { clearRejection })).rejects.toThrow('marked as rejected')
 })
 
 describe('a rejected copy', () => {
@@ -181,6 +204,23 @@ describe('a rejected copy', () => {
     await expect(world.restart('c', { address: 'new-c' })).rejects.toThrow('is a copy')
     world.transportTraits = {}
     await expect(world.restart('c', { clearRejection: token })).rejects.toThrow('is a copy')
+  })
+})
+
+test('a node that has failed for another reason is not rejected, and may be restarted', async () => {
+  await using world = await World.of(ids)
+  const { machine, warnings } = world.at('b')
+  machine.failure = new InvariantError('a bug')
+  watchOutcome(world.at('a').node.propose(text('x')))
+  await world.tick(2)
+  expect(warnings).toEqual([expect.stringMatching(/a bug.*restart the process/)])
+  await world.restart('b')
+})
+
+test('the error for a missing directory explains both the first start and the replacement', () => {
+  expect(lostDataError('data')).toMatchObject({
+    code: 'CORRUPT',
+    message: expect.stringMatching(/data is missing.*replaceMember.*createIfMissing: true/),
   })
 })
 
@@ -230,7 +270,7 @@ describe('offline operations', () => {
     const before = storage.disk.load()
     const error = await failureOf(recoverCluster(storage, { id: 'b', members }))
     expect(error).toMatchObject({ code: 'RECOVERY_REFUSED' })
-    expect(error.message).toMatch(/lost entries.*Recover another member/)
+    expect(error.message).toMatch(/lost entries.*Recover another member.*term 1 and index 1,/)
     expect([tokenIn(error), storage.disk.load()]).toEqual([token, before])
     await recoverCluster(storage, { id: 'b', members, clearRejection: token })
     expect((await world.restart('b')).node.status().membership.voters).toEqual(['b'])
@@ -250,6 +290,15 @@ describe('the warning about a vote without a log', () => {
         /node b has voted.*no log.*first start.*replaceMember.*createIfMissing/,
       ),
     ])
+  })
+
+  test('is not emitted for a vote that is not granted', async () => {
+    await using world = new World()
+    const { warnings } = await world.start('b', { membership })
+    await world.deliver(requestVote({ from: 'a', to: 'b', term: 5, last: [1, 1] }))
+    await world.deliver(requestVote({ from: 'c', to: 'b', term: 5, last: [2, 9] }))
+    await world.deliver(requestVote({ from: 'a', to: 'b', term: 4, last: [2, 9] }))
+    expect(warnings).toEqual([])
   })
 
   test('is not emitted in a first election, or by a member with a log', async () => {

@@ -30,10 +30,13 @@ export function rejectionOptions(config: ServerConfig): {
   readonly rejectionAdvice: RejectionAdvice
 } {
   const rejectionAdvice: RejectionAdvice = {
-    copy: 'Leave that member as it is. For a separate cluster, use `coracle snapshot restore`',
+    copy: `Leave that member as it is. For a separate cluster, run \`coracle snapshot restore ${quoted(config.dataDir)} --data-dir NEW_DIR\``,
+    copyException:
+      "Only if this is the member's up-to-date directory, and the other process has stopped permanently",
     'lost-log':
-      'If its current directory still exists, use that directory. Otherwise, replace this member: ' +
-      listReplacementSteps(config, config.member.nodeId),
+      'If you still have the up-to-date directory, start from it. Otherwise, replace this member: ' +
+      `${listReplacementSteps(config, config.member.nodeId)}. ` +
+      'If the others have no quorum, use --force-new-cluster on the one with the most recent log',
     override: (token) => `--clear-rejection=${token}`,
   }
   return { clearRejection: config.clearRejection, rejectionAdvice }

@@ -10,6 +10,7 @@ import { crc32 } from 'node:zlib'
 import { ETCD_STORAGE_VERSION } from '@coracle/etcd-api'
 import { encodeSnapshot, type KvContents, salvageKvState } from '@coracle/kv-state-machine'
 import { type StateFiles, StorageError } from '@coracle/raft-core'
+import { findRejection } from '@coracle/raft-core/internal'
 import { fileStateFiles, isDirectoryInUse } from '@coracle/storage-file'
 import { ETCD_MEMBER } from '../../member/data-dir/foreign-files.ts'
 import {
@@ -22,6 +23,11 @@ import { openState } from '../../member/start/state.ts'
 import type { SnapshotSource, SnapshotStatus } from './content.ts'
 import type { Scratch } from './scratch.ts'
 import { stripAdvice, openStoppedLog, type StoppedLog } from './stopped-log.ts'
+
+const REJECTIONS = {
+  copy: "the directory was rejected as a copy of a running member's, so it may lack acknowledged writes",
+  'lost-log': 'the directory was rejected, because it lacks acknowledged writes',
+}
 
 /**
  * Opens a data directory. `path` may also point to the `state` or `raft` subdirectory. Rejects if
@@ -54,6 +60,8 @@ export async function openDirectory(
       throw new Error(
         [...damage, 'it has no checkpoint, no index and no log from the first write on'].join('; '),
       )
+    const rejection = log.stored && findRejection(log.stored)
+    if (rejection) damage.push(REJECTIONS[rejection])
     if (log.damage !== null)
       damage.push(`writes after revision ${contents.revision} are lost, if there were any`)
     return {

@@ -177,6 +177,7 @@ describe('startup errors', () => {
     const refusal = await errorMessageOf(member)
     expect(refusal).toContain('marked as rejected')
     expect(refusal.split(`etcdctl member remove ${id}`)).toHaveLength(2)
+    expect(run('inspect', dataDir).stderr).toContain('warning: the directory was rejected')
     const flag = /--clear-rejection=\S+$/.exec(refusal)![0]
     expect(await errorMessageOf(member, { flags: ['--force-new-cluster'] })).toContain(flag)
     await member.restart({ flags: [flag] })

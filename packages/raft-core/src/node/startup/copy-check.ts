@@ -88,7 +88,7 @@ export async function isRunningAt(address: string, probe: Probe): Promise<boolea
 /** The error for a start that may succeed later, because nothing was stored. */
 export function duplicateError(id: NodeId, runningAt: string): RaftError {
   const message =
-    `${describeDuplicate(id, runningAt)}, so this one was not started. Either its previous process has ` +
+    `${describeDuplicate(id, runningAt)}, so this process was not started. Either its previous process has ` +
     'not exited yet, or this data is a copy. For a separate system, restore a backup instead, or change ' +
     'the cluster name if your program sets it'
   return Object.assign(new RaftError('WRONG_STORAGE', message), { runningAt })
@@ -99,15 +99,18 @@ function describeDuplicate(id: NodeId, address: string): string {
 }
 
 /**
- * Whether the options have a new address for this node, or for every other member that they list. A single
- * different address proves nothing, because a program keeps its initial list after a member has moved.
+ * Whether the options have a new address for this node. Unless they confirm its stored one, new addresses for
+ * all the other listed members count too. Fewer prove nothing, because a program keeps its initial list after a
+ * member has moved.
  */
 function namesOtherAddresses(
   { id, address, configured }: Configuration,
   peers: readonly Peer[],
 ): boolean {
-  if (address && !peers.some((peer) => peer.id === id && peer.address === address)) return true
+  const stored = peers.find((peer) => peer.id === id)?.address
+  if (address) return address !== stored
   const given = new Map(configured.map((peer) => [peer.id, peer.address]))
+  if (given.get(id) === stored) return false
   const listed = peers.filter((peer) => peer.id !== id && given.get(peer.id))
   return listed.length > 0 && listed.every((peer) => peer.address !== given.get(peer.id))
 }

@@ -9,7 +9,7 @@
 import { crc32 } from '../../codec/crc32.ts'
 import type { AppendBatch, Storage, Stored } from '../../contracts/storage.ts'
 import { LOST_LOG, RaftError } from '../../errors.ts'
-import type { HardState, LogIndex, NodeId } from '../../types.ts'
+import type { HardState, NodeId } from '../../types.ts'
 import { INCOMPLETE_COPY } from './owner.ts'
 
 const REJECTED = 2 ** 52
@@ -27,6 +27,8 @@ export type RejectionCause = 'copy' | 'lost-log'
  * @internal
  */
 export interface RejectionAdvice extends Readonly<Record<RejectionCause, string>> {
+  /** The condition under which the rejection of a copy may be cleared. */
+  readonly copyException: string
   /** Formats the option or flag that clears a rejection. */
   readonly override: (token: string) => string
 }
@@ -34,22 +36,16 @@ export interface RejectionAdvice extends Readonly<Record<RejectionCause, string>
 /** @internal */
 export const NODE_ADVICE: RejectionAdvice = {
   copy: 'Leave that member as it is. For a separate system, restore a backup',
+  copyException: 'If it is not a copy, or now has its own cluster name',
   'lost-log':
-    'If its current data still exists, use that data. Otherwise, replace this member: start a node ' +
-    'with a new id and empty storage, and call replaceMember on the leader',
+    'If you still have the up-to-date storage, start from it. Otherwise, replace this member: start a ' +
+    'node with a new id and empty storage, and call replaceMember on the leader. If the others have no ' +
+    'quorum, call recoverCluster on the one with the most recent log',
   override: (token) => `clearRejection: '${token}'`,
 }
 
-const CAUSES = {
-  copy: {
-    diagnosis: 'this data is a copy, because its member was found running at another address',
-    exception: 'If it is not a copy, or now has its own cluster name',
-  },
-  'lost-log': {
-    diagnosis: LOST_LOG,
-    exception: 'If no quorum exists without it, and you accept the loss of acknowledged writes',
-  },
-}
+const IS_COPY = 'this data is a copy, because its member was found running at another address'
+const ACCEPTS_LOSS = 'and you accept the loss of acknowledged writes'
 
 interface Options {
   readonly id: NodeId
@@ -78,10 +74,9 @@ export class RejectionRecord {
 
   /** Throws `WRONG_STORAGE` if the storage is rejected, unless the override has its token. */
   check(stored: Stored): void {
-    const marker = this.#findBlocking(stored)
-    if (marker === null) return
-    const cause = causeOf(marker)
-    const message = `${CAUSES[cause].diagnosis}. ${this.#describe(marker)}`
+    const cause = findRejection(stored)
+    if (cause === null || this.#isOverridden(stored.hardState)) return
+    const message = `${cause === 'copy' ? IS_COPY : LOST_LOG}. ${this.#describe(cause, stored.hardState)}`
     throw Object.assign(new RaftError('WRONG_STORAGE', message), { rejection: cause })
   }
 
@@ -90,18 +85,19 @@ export class RejectionRecord {
    * would discard writes that other members may still have.
    */
   checkRecovery(stored: Stored): void {
-    const marker = this.#findBlocking(stored)
-    if (marker === null || causeOf(marker) === 'copy') return
+    const { hardState, lastIndex, termRuns, compacted } = stored
+    if (findRejection(stored) !== 'lost-log' || this.#isOverridden(hardState)) return
     throw new RaftError(
       'RECOVERY_REFUSED',
-      `${LOST_LOG}. Nothing was changed. Recover another member. If none has more data, ` +
-        `pass ${this.#advice.override(this.#tokenOf(marker))}`,
+      `${LOST_LOG}. Nothing was changed. Recover another member. If none has a more recent log than term ` +
+        `${(termRuns.at(-1) ?? compacted).term} and index ${lastIndex}, ${ACCEPTS_LOSS}, ` +
+        `pass ${this.#advice.override(this.#tokenOf(hardState))}`,
     )
   }
 
   /** Removes the rejection, if any. Call `check` first. */
   async clear(stored: Stored): Promise<void> {
-    if (!isRejected(stored)) return
+    if (findRejection(stored) === null) return
     const { hardState } = withoutRejection(stored)
     await this.#storage.append({ reset: null, entries: [], hardState })
   }
@@ -112,15 +108,15 @@ export class RejectionRecord {
    */
   async store(
     cause: RejectionCause,
-    hardState: HardState,
+    current: HardState,
     batch: AppendBatch | null = null,
   ): Promise<string> {
-    const first = REJECTED + (cause === 'lost-log' ? HAS_LOST_LOG : 0) + hardState.commitIndex
-    const commitIndex = this.#tokenOf(first) === this.#override ? first + ALTERNATE : first
+    const commitIndex = current.commitIndex + REJECTED + (cause === 'lost-log' ? HAS_LOST_LOG : 0)
+    const hardState = { ...current, commitIndex }
+    if (this.#isOverridden(hardState)) hardState.commitIndex += ALTERNATE
     try {
-      const changes = batch ?? { reset: null, entries: [] }
-      await this.#storage.append({ ...changes, hardState: { ...hardState, commitIndex } })
-      return this.#describe(commitIndex)
+      await this.#storage.append({ reset: null, entries: [], ...batch, hardState })
+      return this.#describe(cause, hardState)
     } catch (error) {
       return this.describeUnstored(cause, String(error))
     }
@@ -130,30 +126,38 @@ export class RejectionRecord {
     return `That could not be recorded (${reason}), so keep this process stopped. ${this.#advice[cause]}`
   }
 
-  #findBlocking(stored: Stored): LogIndex | null {
-    const { commitIndex } = stored.hardState
-    return isRejected(stored) && this.#tokenOf(commitIndex) !== this.#override ? commitIndex : null
-  }
-
-  #describe(marker: LogIndex): string {
-    const cause = causeOf(marker)
+  #describe(cause: RejectionCause, hardState: HardState): string {
+    const advice = this.#advice
+    const exception =
+      cause === 'copy' ? advice.copyException : `If there is no other way, ${ACCEPTS_LOSS}`
     return (
-      `The data is marked as rejected, and cannot be started. ${this.#advice[cause]}. ` +
-      `${CAUSES[cause].exception}, pass ${this.#advice.override(this.#tokenOf(marker))}`
+      `The data is marked as rejected, so every start fails. ${advice[cause]}. ` +
+      `${exception}, pass ${advice.override(this.#tokenOf(hardState))}`
     )
   }
 
+  #isOverridden(hardState: HardState): boolean {
+    return this.#tokenOf(hardState) === this.#override
+  }
+
   /** Includes the node id, because the members often share their configuration. */
-  #tokenOf(marker: LogIndex): string {
-    const checksum = crc32(new TextEncoder().encode(`${this.#id} ${marker}`))
+  #tokenOf({ term, commitIndex }: HardState): string {
+    const checksum = crc32(new TextEncoder().encode(`${this.#id} ${term} ${commitIndex}`))
     // The prefix keeps configuration files from reading the token as a number.
     return `r-${checksum.toString(16).padStart(8, '0')}`
   }
 }
 
-/** @internal */
-export function isRejected({ hardState: { commitIndex }, lastIndex }: Stored): boolean {
-  return commitIndex >= REJECTED && commitIndex > lastIndex && commitIndex !== INCOMPLETE_COPY
+/**
+ * Returns the cause of the stored rejection, or null if there is none.
+ *
+ * @internal
+ */
+export function findRejection({ hardState, lastIndex }: Stored): RejectionCause | null {
+  const { commitIndex } = hardState
+  if (commitIndex < REJECTED || commitIndex <= lastIndex || commitIndex === INCOMPLETE_COPY)
+    return null
+  return commitIndex >= REJECTED + HAS_LOST_LOG ? 'lost-log' : 'copy'
 }
 
 /**
@@ -162,7 +166,7 @@ export function isRejected({ hardState: { commitIndex }, lastIndex }: Stored): b
  * @internal
  */
 export function withoutRejection(stored: Stored): Stored {
-  if (!isRejected(stored)) return stored
+  if (findRejection(stored) === null) return stored
   const commitIndex = stored.hardState.commitIndex % ALTERNATE
   return { ...stored, hardState: { ...stored.hardState, commitIndex } }
 }
@@ -174,8 +178,4 @@ export function withoutRejection(stored: Stored): Stored {
  */
 export function rejectionOf(error: unknown): RejectionCause | undefined {
   return (error as { readonly rejection?: RejectionCause } | null)?.rejection
-}
-
-function causeOf(marker: LogIndex): RejectionCause {
-  return marker >= REJECTED + HAS_LOST_LOG ? 'lost-log' : 'copy'
 }

@@ -88,7 +88,7 @@ function describeForeign(id: NodeId, other: string, isMember: boolean): string {
     ? `node ${id} rejects its member ${other}, which belongs to another cluster. Both keep their ` +
         'own data. After a restore, the likely cause is a different restoredAt on each member, such ' +
         'as new Date(): delete the storage of each member that differs, and restore it with the same ' +
-        'backup, membership and restoredAt as the others. Otherwise, check the addresses. If they are ' +
+        'backup, membership and restoredAt as the others, or restore them all again. Otherwise, check the addresses. If they are ' +
         'right, decide which cluster has the data to keep, and add the other nodes to it with ' +
         'addMember, with empty storage and new ids'
     : `node ${id} rejects ${other}, which lists it as a member but belongs to another cluster or is ` +
