@@ -17,6 +17,7 @@ import type { Scratch } from './scratch.ts'
 const BATCH_BYTES = 1 << 20
 
 export interface StoppedLog extends SalvagedLog, AsyncDisposable {
+  readonly stored: Stored | null
   /** The error message if the Raft log failed to load, otherwise null. */
   readonly damage: string | null
   /** The position of the last entry, or null if the Raft log failed to load. */
