@@ -11,20 +11,23 @@ import { entryKey, entryKeys } from './keys.ts'
 /** Maximum size of a multi-entry record. Limits read amplification when fetching a single entry. */
 const RECORD_BYTES = 64 << 10
 
-/** Packs new, consecutive entries into records and adds them to the batch. */
-export function putEntries(batch: Batch, entries: readonly Entry[]): void {
+/** Packs new, consecutive entries into records and adds them to the batch. Returns about how many there are. */
+export function putEntries(batch: Batch, entries: readonly Entry[]): number {
+  let records = 1
   let from = 0
   let bytes = 0
   for (const [at, entry] of entries.entries()) {
     const more = ENTRY_OVERHEAD_BYTES + entry.data.byteLength
     if (bytes + more > RECORD_BYTES) {
       putRecord(batch, entries.slice(from, at), bytes)
+      records += 1
       from = at
       bytes = 0
     }
     bytes += more
   }
   putRecord(batch, entries.slice(from), bytes)
+  return records
 }
 
 function putRecord(batch: Batch, entries: readonly Entry[], bytes: number): void {

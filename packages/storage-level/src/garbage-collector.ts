@@ -6,6 +6,8 @@ import { extendToStart, type KeyRange } from './keys.ts'
  * Keys deleted per batch. Small enough that a batch delays an append by less than one fsync would.
  */
 const STEP_KEYS = 500
+/** Batches alternate with appends, of which two may pass during one batch. A batch must delete more than they add. */
+const KEYS_PER_APPENDED_RECORD = 4
 
 /**
  * Deletes compacted entries and old snapshots in the background, using small batches to avoid
@@ -17,9 +19,15 @@ export class GarbageCollector {
   #work: Promise<void> | null = null
   #resuming: Promise<void> | null = null
   #stopping = false
+  /** The number of records in the largest recent append. It halves with each later one. */
+  #appendedRecords = 0
 
   constructor(database: Keyspace) {
     this.#database = database
+  }
+
+  noteAppend(records: number): void {
+    this.#appendedRecords = Math.max(this.#appendedRecords >> 1, records)
   }
 
   add(range: KeyRange): void {
@@ -79,7 +87,8 @@ export class GarbageCollector {
 
   async #remove(range: KeyRange): Promise<void> {
     for (let from = range.gte; !this.#stopping;) {
-      const keys = await this.#database.keys({ ...range, gte: from }, { limit: STEP_KEYS })
+      const limit = Math.max(STEP_KEYS, KEYS_PER_APPENDED_RECORD * this.#appendedRecords)
+      const keys = await this.#database.keys({ ...range, gte: from }, { limit })
       const last = keys.at(-1)
       if (last === undefined) return
       await this.#database.write((batch) => {

@@ -71,7 +71,7 @@ export class LevelStorage implements Storage {
     await writes.write((write) => {
       for (const key of removed) write.delete(key)
       putEntries(write, kept)
-      putEntries(write, entries)
+      collector.noteAppend(putEntries(write, entries))
       if (hardState !== null)
         write.putRecord(HARD_STATE_KEY, (writer) => writeHardState(writer, hardState))
       if (owner !== undefined) write.putRecord(OWNER_KEY, (writer) => writeOwner(writer, owner))

@@ -9,6 +9,7 @@ import { type AppendBatch, bootstrapMembership, type Storage } from '@coracle/ra
 import { ClassicLevel } from 'classic-level'
 import { beforeEach, describe, expect, test, vi } from 'vitest'
 import { levelStorage, sharedLevelStorage } from '../src/index.ts'
+import { LevelDbEngine } from '../src/leveldb/leveldb-engine.ts'
 
 let location = ''
 /** The `sync` option of each completed write. */
@@ -74,6 +75,17 @@ describe.each([
   test('for every write of levelStorage', async () => {
     await using storage = levelStorage({ location, ...options })
     await writeEverything(storage)
+  })
+
+  test('for the directory after LevelDB has been reopened', async () => {
+    const engine = new LevelDbEngine(location, 1 << 20, sync)
+    const countSyncs = async (): Promise<number> => {
+      await engine.open()
+      await engine.close()
+      return syncedInodes.splice(0).filter((inode) => inode === fs.statSync(location).ino).length
+    }
+    await countSyncs()
+    expect((await countSyncs()) > 0).toBe(sync)
   })
 
   test('for every write of sharedLevelStorage', async () => {

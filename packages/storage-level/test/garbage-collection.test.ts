@@ -10,6 +10,7 @@ import { openDirectory } from '../src/directory.ts'
 import type { Engine as StorageEngine } from '../src/engine.ts'
 import { CHUNK_KEYS, chunkKey, entryKeys, numberIn } from '../src/keys.ts'
 import { LevelStorage } from '../src/level-storage.ts'
+import { entries as entriesOf, MemoryDisk } from './memory-disk.ts'
 
 type Engine = ClassicLevel<Uint8Array, Uint8Array>
 
@@ -215,4 +216,18 @@ test('defragment reclaims disk space and preserves live entries', async () => {
   expect(await lastIndexes()).toEqual(left)
   await storage.append(batch(2_000, 2_010))
   expect(await storage.entries(2_000, 2_010, { maxBytes: 1 << 20 })).toHaveLength(10)
+})
+
+test('deletion keeps up with appends of many records', async () => {
+  const disk = new MemoryDisk()
+  await using storage = await disk.load()
+  // Each entry needs a record of its own.
+  const [count, bytes] = [600, 33 << 10]
+  await storage.append(entriesOf(1, count + 1, { bytes }))
+  const calls = await disk.callsOf(() => storage.compact({ index: count, term: 1 }))
+  expect(disk.table.rows(entryKeys(0))).toEqual([])
+  expect(
+    calls.filter((call) => call.startsWith('write')),
+    'the bounds, and one batch',
+  ).toHaveLength(2)
 })

@@ -3,6 +3,7 @@ import { join } from 'node:path'
 import { ClassicLevel } from 'classic-level'
 import type { Engine, EngineBatch, EngineIterator, KeyQuery } from '../engine.ts'
 import { closeAfterError } from '../errors.ts'
+import { fileSystemAt } from '../file-system.ts'
 import type { KeyRange } from '../keys.ts'
 import { type LevelDb, openSafely } from './open.ts'
 import { Ownership } from './ownership.ts'
@@ -10,6 +11,16 @@ import { Ownership } from './ownership.ts'
 /** LevelDB compacts levels 0 and 1 by itself when they exceed these limits. */
 const LEVEL_0_TABLES = 3
 const LEVEL_1_MIB = 10
+
+/** Sizes in multiples of the write buffer. */
+const REOPENING = {
+  /** The growth of the manifest and `LOG` at which the database is reopened. */
+  due: 1 / 2,
+  /** The growth at which that no longer waits for a quiet moment. */
+  overdue: 2,
+  /** The recent tables of a quiet moment. The flush before closing waits for a compaction of them all. */
+  recentTables: 2,
+}
 
 /** classic-level, with the safeguards that it lacks. */
 export class LevelDbEngine implements Engine {
@@ -20,6 +31,8 @@ export class LevelDbEngine implements Engine {
   #ownership: Ownership | null = null
   #initialHistoryBytes = 0
   #lastWrite: Promise<void> = Promise.resolve()
+  /** The calls of `get` in progress. Each has a snapshot that cannot be released early. */
+  readonly #gets = new Set<Promise<unknown>>()
 
   constructor(location: string, writeBufferBytes: number, fsync: boolean) {
     this.#location = location
@@ -34,10 +47,16 @@ export class LevelDbEngine implements Engine {
 
   /** Each compaction extends the manifest and `LOG`, which LevelDB replaces only when it opens. */
   async needsReopening(): Promise<boolean> {
-    return (await this.#measureHistory()) - this.#initialHistoryBytes > this.#writeBufferSize / 2
+    const buffer = this.#writeBufferSize
+    const growth = ((await this.#measureHistory()) - this.#initialHistoryBytes) / buffer
+    if (growth <= REOPENING.due) return false
+    return (
+      growth > REOPENING.overdue || this.recentTables().bytes <= REOPENING.recentTables * buffer
+    )
   }
 
   async open(): Promise<void> {
+    const isReopening = this.#opened !== null
     this.#opened = await openSafely(this.#location, this.#fsync, async (options) => {
       const database: LevelDb = new ClassicLevel(this.#location, {
         ...options,
@@ -51,6 +70,8 @@ export class LevelDbEngine implements Engine {
     try {
       this.#ownership = await Ownership.acquire(this.#location)
       this.#initialHistoryBytes = await this.#measureHistory()
+      // As after a start, the new log must have a durable name, and deleted logs must not return.
+      if (isReopening && this.#fsync) await fileSystemAt(this.#location).sync()
     } catch (error) {
       await closeAfterError(this)
       throw error
@@ -58,15 +79,17 @@ export class LevelDbEngine implements Engine {
   }
 
   get(key: Uint8Array): Promise<Uint8Array | undefined> {
-    return this.#database.get(key)
+    const reading = this.#database.get(key).finally(() => this.#gets.delete(reading))
+    this.#gets.add(reading)
+    return reading
   }
 
   iterator(range: KeyRange & { readonly highWaterMarkBytes: number }): EngineIterator {
-    return this.#database.iterator(range)
+    return this.#withoutSnapshot((snapshot) => this.#database.iterator({ ...range, snapshot }))
   }
 
   keys(query: KeyQuery): { all(): Promise<Uint8Array[]> } {
-    return this.#database.keys(query)
+    return this.#withoutSnapshot((snapshot) => this.#database.keys({ ...query, snapshot }))
   }
 
   batch(): EngineBatch {
@@ -75,7 +98,8 @@ export class LevelDbEngine implements Engine {
       put: (key, value) => batch.put(key, value),
       del: (key) => batch.del(key),
       // Serialize writes and stop after a failure. LevelDB would append the next one to a torn record.
-      write: (options) => (this.#lastWrite = this.#lastWrite.then(() => batch.write(options))),
+      write: (options) =>
+        (this.#lastWrite = this.#lastWrite.then(() => this.#afterGets(() => batch.write(options)))),
     }
   }
 
@@ -100,9 +124,11 @@ export class LevelDbEngine implements Engine {
   }
 
   async compactRange(start: Uint8Array, end: Uint8Array): Promise<void> {
-    // A compaction would delete the files of the directory's new owner.
-    this.checkOwnership()
-    await this.#database.compactRange(start, end)
+    await this.#afterGets(() => {
+      // A compaction would delete the files of the directory's new owner.
+      this.checkOwnership()
+      return this.#database.compactRange(start, end)
+    })
   }
 
   async close(): Promise<void> {
@@ -110,6 +136,26 @@ export class LevelDbEngine implements Engine {
     await this.#opened?.close()
     // The next start deletes the file if this fails.
     await Promise.allSettled([this.#ownership?.release()])
+  }
+
+  /**
+   * If a compaction starts while a snapshot predates its tables, it can split the versions of a key between two
+   * tables, and a later one can bring back a deleted record (google/leveldb 320). An iterator keeps its tables,
+   * so it needs its snapshot only while it is created. classic-level would hold one until the iterator closes.
+   */
+  #withoutSnapshot<Result>(create: (snapshot: ReturnType<LevelDb['snapshot']>) => Result): Result {
+    const snapshot = Object.assign(this.#database.snapshot(), { ref() {}, unref() {} })
+    try {
+      return create(snapshot)
+    } finally {
+      // This releases the snapshot synchronously, and cannot fail.
+      snapshot.close().catch(() => {})
+    }
+  }
+
+  /** Keeps a write or a flush from overtaking a `get`, for the same reason. */
+  #afterGets(work: () => Promise<void>): Promise<void> {
+    return this.#gets.size === 0 ? work() : Promise.allSettled(this.#gets).then(work)
   }
 
   /** A file that cannot be measured counts as empty, because LevelDB also runs without its `LOG`. */

@@ -280,16 +280,24 @@ export class SharedDirectory implements GroupCatalog {
 
   /** Frees the space that earlier runs have left, for example because the disk was too full for a compaction. */
   async #compactPostponed(): Promise<void> {
-    for (const group of this.#groups.values()) {
-      if (this.#isClosed) return
-      const range = dataKeys(group.number)
-      const bytes = group.isOpen ? 0 : await this.#database.tableBytes(range)
-      if (bytes === 0 || group.state in PURGED) continue
-      if (group.state === 'live') {
-        if (bytes >= MIN_RECLAIMED_BYTES) await this.#reclaimCompacted(group)
-      } else if (bytes >= MIN_RECLAIMED_BYTES) await rewriteIfItFits(this.#database, range)
-      else this.#database.reclaim(range)
-    }
+    const groups = [...this.#groups.values()]
+    await this.#compactAmong(groups.filter(({ state }) => state === 'live'))
+    for (const run of runsOfDeleted(groups)) await this.#compactAmong(run)
+  }
+
+  /** Finds the large groups by bisection, because most groups are small, and there may be very many. */
+  async #compactAmong(groups: readonly Group[]): Promise<void> {
+    const [first, last] = [groups[0], groups.at(-1)]
+    if (first === undefined || last === undefined || this.#isClosed) return
+    const range = { gte: dataKeys(first.number).gte, lt: dataKeys(last.number).lt }
+    const bytes = await this.#database.tableBytes(range)
+    if (bytes < MIN_RECLAIMED_BYTES) {
+      if (bytes > 0 && groups.every(isDeleted)) this.#database.reclaim(range)
+    } else if (first !== last) {
+      await this.#compactAmong(groups.slice(0, groups.length >> 1))
+      await this.#compactAmong(groups.slice(groups.length >> 1))
+    } else if (isDeleted(first)) await rewriteIfItFits(this.#database, range)
+    else if (first.state === 'live' && !first.isOpen) await this.#reclaimCompacted(first)
   }
 
   /** A group does this when it is opened, but an idle one may never be. */
@@ -338,6 +346,22 @@ export class SharedDirectory implements GroupCatalog {
       onClose,
     })
   }
+}
+
+/** Whether all records of the group have been deleted. */
+function isDeleted({ state }: Group): boolean {
+  return state === 'deleted' || state === 'unused'
+}
+
+/** Returns the deleted groups as lists of neighbours, each of which has one key range. */
+function runsOfDeleted(groups: readonly Group[]): readonly Group[][] {
+  const runs: Group[][] = []
+  for (const group of groups.filter(isDeleted)) {
+    const run = runs.at(-1)
+    if (run?.at(-1)?.number === group.number - 1) run.push(group)
+    else runs.push([group])
+  }
+  return runs
 }
 
 function putGroup(
