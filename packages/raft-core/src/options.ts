@@ -83,6 +83,18 @@ export interface ProtocolOptions {
    */
   readonly maxUncommittedBytes: number
   /**
+   * Limits the total size of the committed entries that wait for the state machine, in bytes. Beyond it,
+   * a leader appends no further proposals, and a follower accepts no further commands. Writes are also
+   * delayed once they are this far ahead of a snapshot that is being taken. Default 64 MiB.
+   */
+  readonly maxUnappliedBytes?: number
+  /**
+   * See {@link NodeOptions.requestTimeoutTicks}. Without it, the number of unapplied entries is not limited.
+   *
+   * @internal
+   */
+  readonly requestTimeoutTicks?: number
+  /**
    * The size of the in-memory cache of recent log entries, in bytes. Cached entries can be
    * replicated and applied without reading from storage. Entries are evicted only once they are
    * committed and durable. Default 16 MiB.
@@ -118,7 +130,8 @@ export interface NodeOptions extends ProtocolOptions {
   /**
    * Timeout for proposals, reads and membership changes, in ticks. The error code indicates whether
    * the request may have taken effect. It does not limit the catch-up in `addMember` and
-   * `replaceMember`, which continues while the new node responds. Default 70.
+   * `replaceMember`, which continues while the new node responds. A node also admits only as many commands
+   * as it applies in a third of this time. Default 70.
    */
   readonly requestTimeoutTicks: number
   /**
@@ -180,8 +193,8 @@ export interface NodeOptions extends ProtocolOptions {
    */
   readonly keepEntries: number
   /**
-   * Maximum data size of the entries retained by `keepEntries`, in bytes. Entries applied before
-   * the node started are not counted. Default 256 MiB.
+   * Maximum data size of the entries retained by `keepEntries`, in bytes. The size of the entries from
+   * before the node's start is estimated from that of the later ones. Default 256 MiB.
    */
   readonly keepBytes: number
 }
@@ -203,6 +216,7 @@ const DEFAULTS: NodeOptions = {
   maxInflightBytes: 8 << 20,
   minBatchBytes: 16 << 10,
   maxUncommittedBytes: 64 << 20,
+  maxUnappliedBytes: 64 << 20,
   maxWindowBytes: 16 << 20,
   maxPendingReads: 65_536,
   maxPromotionLag: 1_000,

@@ -42,6 +42,8 @@ export class Applier<Result> {
   #changedIndex: LogIndex
   /** Committed entries that were read together with the latest batch, and follow it. */
   #readAhead = NO_ENTRIES
+  /** The time that the state machine took for the latest batch. */
+  #applyMs = 0
 
   constructor(parts: {
     readonly raft: Raft
@@ -207,6 +209,7 @@ export class Applier<Result> {
   #apply(entries: readonly Entry[]): readonly Result[] | Promise<readonly Result[]> {
     const commands = commandsAmong(entries)
     const last = commands.at(-1)
+    this.#applyMs = 0
     if (last === undefined) return []
     this.#snapshots.noteCommand?.(last.index)
     const startMs = this.#environment.now()
@@ -231,7 +234,8 @@ export class Applier<Result> {
     results: readonly Result[],
     startMs: number,
   ): readonly Result[] {
-    this.#recorder.observe(DURATION.apply, this.#environment.now() - startMs)
+    this.#applyMs = this.#environment.now() - startMs
+    this.#recorder.observe(DURATION.apply, this.#applyMs)
     this.#monitor.applied(checkResults(commands, results))
     return results
   }
@@ -248,7 +252,7 @@ export class Applier<Result> {
     }
     this.#appliedTerm = last.term
     this.#proposals.appliedTerm(last.term)
-    this.#raft.applied(last.index)
+    this.#raft.applied(last.index, { endMs: this.#environment.now(), applyMs: this.#applyMs })
   }
 
   /** Marks the applier as busy until the run loop processes the result of `work`. */

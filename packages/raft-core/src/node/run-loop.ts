@@ -8,6 +8,7 @@ import type { Environment } from '../environment.ts'
 import { LostLogError, RaftError } from '../errors.ts'
 import type { Message } from '../messages.ts'
 import type { NodeOptions } from '../options.ts'
+import { admitCommands, freeWriteBytes, neededTicks } from '../protocol/backlog.ts'
 import { CLUSTER_ID_INDEX } from '../protocol/cluster-id.ts'
 import { entryBytes } from '../protocol/entry-window.ts'
 import {
@@ -520,6 +521,8 @@ export class RunLoop<Result> {
     this.#backups?.tick(this.#snapshots.index)
     const { leader } = this.#raft
     this.#proposals.expire(this.#ticker.now, leader)
+    if (leader !== null)
+      this.#proposals.shed(this.#ticker.now + neededTicks(stateOf(this.#raft)), leader)
     this.#proposals.retry()
     this.#forwarding.tick(this.#ticker.now)
     this.#reads.expire(this.#ticker.now, leader)
@@ -545,12 +548,21 @@ export class RunLoop<Result> {
     if (!this.#proposals.canSend(raft.term) || raft.transferring) return
     if (this.#isAnnouncingStepDown) return
     if (raft.leader !== null && this.#maySendProposals?.(raft.term) === false) return
-    if (raft.role === 'leader') {
-      const queue = this.#proposals.takeQueue()
-      const { accepted, first } = raft.propose(queue.map((proposal) => proposal.command))
-      this.#proposals.place(accepted === queue.length ? queue : queue.slice(0, accepted), first)
-      if (accepted < queue.length) this.#proposals.requeue(queue.slice(accepted))
-    } else if (raft.leader !== null) this.#forwarding.forward(raft.leader, this.#ticker.now)
+    if (raft.role === 'leader') this.#appendProposals()
+    else if (raft.leader !== null) this.#forwarding.forward(raft.leader, this.#ticker.now)
+  }
+
+  #appendProposals(): void {
+    const raft = this.#raft
+    const proposals = this.#proposals
+    const { queued, size } = proposals
+    const count = admitCommands(stateOf(raft), queued, size - queued)
+    // Urgent proposals need no admission.
+    if (count === 0 && !proposals.canSend(raft.term, 0)) return
+    const queue = proposals.takeQueue(freeWriteBytes(stateOf(raft)), count)
+    const { accepted, first } = raft.propose(queue.map((proposal) => proposal.command))
+    proposals.place(accepted === queue.length ? queue : queue.slice(0, accepted), first)
+    if (accepted < queue.length) proposals.requeue(queue.slice(accepted))
   }
 
   #requestReadIndex(): void {

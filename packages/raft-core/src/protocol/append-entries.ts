@@ -1,6 +1,7 @@
 import { assert } from '../errors.ts'
 import type { AppendEntries, AppendEntriesReply } from '../messages.ts'
 import { type Entry, type NodeId, ORIGIN } from '../types.ts'
+import { ignoresAppend } from './backlog.ts'
 import { advanceCatchUp, reportedState } from './catch-up.ts'
 import { leaderCluster } from './cluster-id.ts'
 import { advanceCommitIndex, commitUpTo } from './commit.ts'
@@ -101,6 +102,7 @@ function handleRefused(raft: RaftState, peer: Progress, message: AppendEntriesRe
 export function handleAppendEntries(raft: RaftState, message: AppendEntries): void {
   const { log } = raft
   const { prevLog, entries } = message
+  if (ignoresAppend(raft, message)) return ignore(raft, message, 'too much is unapplied')
   if (prevLog.index > 0 && needsFirstEntry(raft)) return rejectAppend(raft, message)
   if (!log.matches(prevLog)) {
     if (prevLog.index > raft.commitIndex) return rejectAppend(raft, message)

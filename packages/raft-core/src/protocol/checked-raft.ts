@@ -135,8 +135,8 @@ export class CheckedRaft extends Raft {
     this.#checked(super.appendDone())
   }
 
-  override applied(index: LogIndex): void {
-    this.#checked(super.applied(index))
+  override applied(...args: Parameters<Raft['applied']>): void {
+    this.#checked(super.applied(...args))
   }
 
   override entriesFetched(id: number, entries: readonly Entry[] | null): void {

@@ -93,5 +93,6 @@ export function passIdleTime(raft: RaftState, now: number): void {
     if (isFollowing(peer, options)) peer.steadyTicks += ticks
     else if (peer.silentTicks > 0) peer.silentTicks += ticks
   if (raft.slowWrites > 0) raft.ticksSinceWrite += ticks
-  raft.log.evict(raft.commitIndex, 0)
+  raft.backlog.ticksSinceLimit += ticks
+  raft.log.evict(raft.commitIndex, 0, raft.appliedIndex)
 }

@@ -1,4 +1,5 @@
 import type { Entry, Position } from '../types.ts'
+import { isLogFull } from './backlog.ts'
 import { entryBytes } from './entry-window.ts'
 import { appendToLog } from './log-changes.ts'
 import { isUnconfirmed } from './stalled-leader.ts'
@@ -22,14 +23,15 @@ export interface ProposeOutcome {
 type Refusal = 'not the leader' | 'leadership is being handed over' | 'leadership is in doubt'
 
 /**
- * Appends commands to the leader's log (§5.3). Commands that would exceed `maxUncommittedBytes` are
- * rejected to apply backpressure.
+ * Appends commands to the leader's log (§5.3). To apply backpressure, commands that would exceed
+ * `maxUncommittedBytes` are rejected, as are all commands while the log is full (see backlog.ts).
  */
 export function propose(raft: RaftState, commands: readonly Uint8Array[]): ProposeOutcome {
   const { log, term, options } = raft
   const first = { term, index: log.lastIndex + 1 }
   const refusal = refusesProposals(raft)
   if (refusal !== null) return { accepted: 0, first, why: refusal }
+  if (isLogFull(raft)) return { accepted: 0, first, why: 'too much is uncommitted' }
   const entries: Entry[] = []
   const settled = Math.min(raft.commitIndex, log.stableIndex)
   let bytes = log.bytesBetween(settled + 1, log.lastIndex + 1)

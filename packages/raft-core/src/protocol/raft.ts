@@ -14,6 +14,7 @@ import type {
   SnapshotMeta,
   Term,
 } from '../types.ts'
+import { type ApplyTiming, noteApplied, startRound } from './backlog.ts'
 import { noteLoss } from './blocked-replication.ts'
 import { awaitInitialMember, isBootstrapBlocked, silentInitialMembers } from './bootstrap.ts'
 import { isCaughtUp, mayPromote } from './catch-up.ts'
@@ -203,7 +204,7 @@ export class Raft {
 
   // Methods that handle requests from the application.
 
-  /** Appends as many commands to the leader's log as `maxUncommittedBytes` allows. */
+  /** Appends as many commands to the leader's log as `maxUncommittedBytes` and `maxUnappliedBytes` allow. */
   propose(commands: readonly Uint8Array[]): ProposeOutcome {
     return propose(this.#raft, commands)
   }
@@ -306,14 +307,14 @@ export class Raft {
     const raft = this.#raft
     noteWriteDone(raft)
     const written = finishWrite(raft)
-    raft.log.evict(raft.commitIndex, raft.options.maxWindowBytes)
+    raft.log.evict(raft.commitIndex, raft.options.maxWindowBytes, raft.appliedIndex)
     if (raft.role === 'leader') advanceCommitIndex(raft)
     const isOwnVote = written.term === raft.term && written.votedFor === raft.id
     if (raft.role === 'candidate' && isOwnVote) countOwnVote(raft)
   }
 
-  /** Reports that the state machine applied all entries up to `index`. */
-  applied(index: LogIndex): void {
+  /** Reports that the state machine applied all entries up to `index`. `timing` measures its pace. */
+  applied(index: LogIndex, timing?: ApplyTiming): void {
     const raft = this.#raft
     assert(index <= raft.commitIndex, 'only committed entries are applied')
     assert(index >= raft.appliedIndex, 'appliedIndex never decreases')
@@ -321,7 +322,8 @@ export class Raft {
     raft.appliedIndex = index
     raft.memberships.forgetBefore(index)
     detectRemoval(raft)
-    raft.log.evict(raft.commitIndex, raft.options.maxWindowBytes)
+    noteApplied(raft, timing)
+    raft.log.evict(raft.commitIndex, raft.options.maxWindowBytes, index)
   }
 
   /**
@@ -383,6 +385,7 @@ export class Raft {
   effects(): Effects {
     const raft = this.#raft
     if (raft.role === 'leader') continueChange(raft)
+    startRound(raft)
     let more = false
     if (raft.role === 'leader') {
       if (startReadRound(raft)) broadcastHeartbeat(raft)

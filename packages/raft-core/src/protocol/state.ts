@@ -46,8 +46,8 @@ export interface RaftState {
   electionTimeout: number
   heartbeatElapsed: number
 
-  // Timestamps from the monotonic clock, in milliseconds. They are used only for leases and to
-  // detect process pauses.
+  // Timestamps from the monotonic clock, in milliseconds. They are used only for leases, to
+  // detect process pauses and to measure the backlog.
   /** The current time, as last passed to `Raft.clock`. It never decreases. */
   now: number
   /**
@@ -98,6 +98,7 @@ export interface RaftState {
   unappliedTicks: number
   /** The commit index when `unappliedTicks` began to count. The stalled batch ends at or before it. */
   unappliedUpTo: LogIndex
+  readonly backlog: Backlog
   /** Number of consecutive writes that took at least an election timeout. */
   slowWrites: number
   /** Counts from the end of the latest write, while `slowWrites` is positive. */
@@ -134,6 +135,28 @@ export interface RaftState {
   connected: { readonly membership: Membership; readonly others: string }
 
   readonly effects: PendingEffects
+}
+
+/** The pace at which a node applies its log (see backlog.ts). */
+export interface Backlog {
+  round: Round | null
+  /** The entries of the recent rounds, and the time that they took. Older rounds have less weight. */
+  recentEntries: number
+  recentMs: number
+  lastRoundMs: number
+  isIgnoringAppends: boolean
+  /** Ticks since the node last held back a command. */
+  ticksSinceLimit: number
+}
+
+/** The application of the entries in (from, to]. */
+export interface Round {
+  readonly term: Term
+  readonly from: LogIndex
+  readonly to: LogIndex
+  readonly startMs: number
+  /** The time in the state machine so far. */
+  applyMs: number
 }
 
 /** What a new node knows about the other initial members (see bootstrap.ts). */
@@ -267,6 +290,14 @@ export function createState(init: RaftInit): RaftState {
     transfer: null,
     unappliedTicks: 0,
     unappliedUpTo: 0,
+    backlog: {
+      round: null,
+      recentEntries: 0,
+      recentMs: 0,
+      lastRoundMs: 0,
+      isIgnoringAppends: false,
+      ticksSinceLimit: Infinity,
+    },
     slowWrites: 0,
     ticksSinceWrite: 0,
     takeOvers: new Map(),

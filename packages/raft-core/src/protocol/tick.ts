@@ -1,3 +1,4 @@
+import { tickBacklog } from './backlog.ts'
 import { stepDownIfBlocked } from './blocked-replication.ts'
 import { tickBootstrap } from './bootstrap.ts'
 import { tickCatchUp } from './catch-up.ts'
@@ -25,6 +26,7 @@ const STALLED_DELAY_TIMEOUTS = 2
 export function tick(raft: RaftState): void {
   raft.electionElapsed += 1
   tickApply(raft)
+  tickBacklog(raft)
   tickWrite(raft)
   tickLeaderDown(raft)
   tickTransferHistory(raft)

@@ -89,6 +89,7 @@ const NODE_LIMITS: Partial<NodeOptions> = {
   maxMessageBytes: 256 << 10,
   maxInflightBytes: 2 << 20,
   maxUncommittedBytes: 4 << 20,
+  maxUnappliedBytes: 4 << 20,
   maxPendingProposalBytes: 16 << 20,
   maxPendingProposals: 10_000,
   maxWindowBytes: 256 << 10,

@@ -21,7 +21,7 @@ test('the log size after compaction is close to keepBytes', () => {
         sizes.note(now, keepBytes)
         const cut = sizes.cut(now, keepBytes)
         if (bytes <= keepBytes) {
-          expect(cut).toBe(0)
+          expect(cut).toBeLessThanOrEqual(START)
           continue
         }
         expect(cut).toBeGreaterThanOrEqual(START)
@@ -33,6 +33,19 @@ test('the log size after compaction is close to keepBytes', () => {
     }),
   )
 })
+
+test.each([
+  [0, 0],
+  [10, 10],
+  [100, 910],
+  [1_000, 1_000],
+])(
+  'after a restart at index 1000 and 10 entries of %d bytes, the log is cut at %d',
+  (size, cut) => {
+    const sizes = new AppliedSizes(1_000)
+    expect(sizes.cut({ index: 1_010, bytes: 10 * size }, 10_000)).toBe(cut)
+  },
+)
 
 test('AppliedSizes uses bounded memory as more entries are applied', () => {
   for (const [size, keepBytes] of [

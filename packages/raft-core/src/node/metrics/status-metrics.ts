@@ -19,6 +19,11 @@ export function statusMetrics(status: NodeStatus): readonly Metric[] {
     ['term', 'The current term.', status.term],
     ['commit_index', 'The commit index.', status.commitIndex],
     ['applied_index', 'The applied index.', status.appliedIndex],
+    [
+      'backlogged',
+      '1 if the node holds back commands, because it applies too slowly.',
+      status.isBacklogged === true,
+    ],
     ['first_index', 'The index of the first log entry.', status.firstIndex],
     ['last_index', 'The index of the last log entry.', lastIndex],
     ['snapshot_index', 'The last index in the latest snapshot.', status.snapshotIndex],

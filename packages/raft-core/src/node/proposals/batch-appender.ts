@@ -1,7 +1,8 @@
 import { assert } from '../../errors.ts'
 import type { Propose, ProposeReply } from '../../messages.ts'
 import type { NodeOptions } from '../../options.ts'
-import type { Raft } from '../../protocol/raft.ts'
+import { admitCommands } from '../../protocol/backlog.ts'
+import { type Raft, stateOf } from '../../protocol/raft.ts'
 import { ORIGIN } from '../../types.ts'
 import { type BatchSequence, BatchSequences } from './batch-order.ts'
 import type { ReceiptTracker } from './receipts.ts'
@@ -58,10 +59,12 @@ export class BatchAppender {
    * the first command is too large, returns index 0, which the follower reports as
    * `PROPOSAL_TOO_LARGE`.
    */
-  #append({ commands }: Propose): Placement {
+  #append({ commands, urgent }: Propose): Placement {
     const raft = this.#raft
     const tooLarge = commands.findIndex(({ length }) => length > this.#options.maxCommandBytes)
     if (tooLarge === 0 && raft.role === 'leader') return { accepted: 0, first: ORIGIN }
-    return raft.propose(tooLarge < 0 ? commands : commands.slice(0, tooLarge))
+    const valid = tooLarge < 0 ? commands.length : tooLarge
+    const count = urgent === true ? valid : admitCommands(stateOf(raft), valid)
+    return raft.propose(count === commands.length ? commands : commands.slice(0, count))
   }
 }

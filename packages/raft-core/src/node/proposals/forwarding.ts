@@ -173,8 +173,7 @@ export class Forwarding<Result> {
     const roundTrip = now - (oldest?.sent?.tick ?? now) + 1
     // After a stall, the round trip is no measure of the next one.
     const margin = Math.min(2 * roundTrip, this.#options.requestTimeoutTicks / 3)
-    const why = 'too many proposals are ahead of this one to complete it in time: retry later'
-    this.#proposals.dropQueued(now + margin, why, this.#raft.leader)
+    this.#proposals.shed(now + margin, this.#raft.leader)
   }
 
   #probe(leader: NodeId, now: number): void {

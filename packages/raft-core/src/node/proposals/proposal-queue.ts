@@ -63,16 +63,16 @@ export class ProposalQueue<Result> {
   }
 
   /**
-   * Removes and returns the proposals that are urgent or begin within `maxBytes`. The caller must
-   * `restore` any that it does not forward or append.
+   * Removes and returns the proposals that are urgent or begin within `maxBytes` and `maxCount`. The
+   * caller must `restore` any that it does not forward or append.
    */
-  take(maxBytes: number): readonly Proposal<Result>[] {
+  take(maxBytes: number, maxCount: number = Infinity): readonly Proposal<Result>[] {
     let taken = this.#proposals
     this.#proposals = []
     let freeBytes = maxBytes
-    if (this.#bytes >= freeBytes)
-      taken = taken.filter((proposal) => {
-        const isTaken = freeBytes > 0 || proposal.isUrgent
+    if (this.#bytes >= freeBytes || taken.length > maxCount)
+      taken = taken.filter((proposal, at) => {
+        const isTaken = (freeBytes > 0 && at < maxCount) || proposal.isUrgent
         freeBytes -= proposal.command.length
         if (!isTaken) this.#proposals.push(proposal)
         return isTaken

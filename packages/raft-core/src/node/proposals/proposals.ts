@@ -58,6 +58,11 @@ export class Proposals<Result> {
     return this.#queue.size + this.forwarded.size + this.#placed.size
   }
 
+  /** The number of proposals that have not been sent. */
+  get queued(): number {
+    return this.#queue.size
+  }
+
   /** The total size of the pending commands. */
   get bytes(): number {
     return this.#queue.bytes + this.forwarded.bytes + this.#placed.bytes
@@ -144,11 +149,11 @@ export class Proposals<Result> {
   }
 
   /**
-   * Removes and returns the queued proposals that may be sent, up to about `maxBytes`. The caller must
-   * `requeue` any that it does not forward or append.
+   * Removes and returns the queued proposals that may be sent, up to about `maxBytes` and
+   * `maxCount`. The caller must `requeue` any that it does not forward or append.
    */
-  takeQueue(maxBytes: number = Infinity): readonly Proposal<Result>[] {
-    this.#taken = this.#queue.take(this.#paced(maxBytes))
+  takeQueue(maxBytes: number = Infinity, maxCount: number = Infinity): readonly Proposal<Result>[] {
+    this.#taken = this.#queue.take(this.#paced(maxBytes), maxCount)
     return this.#taken
   }
 
@@ -275,7 +280,7 @@ export class Proposals<Result> {
     this.#taken = []
     this.#queue.tick(this.#options.electionTicks)
     const isDue = (proposal: Proposal<Result>): boolean => proposal.deadline <= now
-    this.dropQueued(now, 'no leader accepted the proposal within the request timeout', leader)
+    this.#dropQueued(now, 'no leader accepted the proposal within the request timeout', leader)
     for (const [id, { proposals, deadline }] of this.forwarded.byId) {
       if (deadline > now) break
       this.forwarded.take(id)
@@ -290,8 +295,13 @@ export class Proposals<Result> {
       )
   }
 
-  /** Rejects the queued proposals that time out at or before `tick`. */
-  dropQueued(tick: number, why: string, leader: NodeId | null): void {
+  /** Rejects the queued proposals that time out at or before `tick`, because they could not complete by then. */
+  shed(tick: number, leader: NodeId | null): void {
+    const why = 'too many proposals are ahead of this one to complete it in time: retry later'
+    this.#dropQueued(tick, why, leader)
+  }
+
+  #dropQueued(tick: number, why: string, leader: NodeId | null): void {
     for (const proposal of this.#queue.takeAll(({ deadline }) => deadline <= tick))
       fail(proposal, new RaftError('PROPOSAL_DROPPED', why, { leader }))
   }

@@ -18,7 +18,7 @@ const SAMPLES_PER_LIMIT = 64
  * therefore samples the running total at intervals.
  */
 export class AppliedSizes {
-  /** The index at which tracking begins. Earlier entries count as 0 bytes. */
+  /** The index at which tracking begins. Earlier entries count with the average size of the later ones. */
   readonly start: LogIndex
   readonly #samples: Sample[]
 
@@ -47,7 +47,9 @@ export class AppliedSizes {
    * compaction is needed.
    */
   cut({ index, bytes }: Sample, keepBytes: number): LogIndex {
-    if (bytes <= keepBytes) return 0
+    if (bytes === 0) return 0
+    if (bytes <= keepBytes)
+      return Math.max(0, index - Math.floor(((index - this.start) * keepBytes) / bytes))
     return this.#samples.find((sample) => bytes - sample.bytes <= keepBytes)?.index ?? index
   }
 }

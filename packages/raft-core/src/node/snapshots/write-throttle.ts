@@ -4,8 +4,6 @@ import { sleep } from '../../waiting.ts'
 import type { WriteQueue } from '../write-queue.ts'
 import type { StateReader } from './state-reader.ts'
 
-/** How far the log may get ahead of the snapshot that is being written. */
-const MAX_LEAD_BYTES = 64 << 20
 /** A leader whose write takes a whole election timeout gives up its leadership. */
 const MAX_DELAY_TIMEOUTS = 1 / 4
 /** Delaying less growth than this would save no space. */
@@ -17,13 +15,19 @@ type Progress = Pick<StateReader, 'bytes' | 'isDone'>
 interface Dependencies {
   readonly writes: Pick<WriteQueue, 'add'>
   readonly environment: Environment
-  readonly options: Pick<NodeOptions, 'snapshotBytes' | 'electionTicks' | 'tickMs'>
+  readonly options: Pick<
+    NodeOptions,
+    'snapshotBytes' | 'maxUnappliedBytes' | 'electionTicks' | 'tickMs'
+  >
   readonly lifetime: { readonly signal: AbortSignal }
 }
 
 /**
  * Delays log writes that outpace a snapshot. A snapshot advances by a fixed amount per event-loop iteration, and
  * the log by a batch of any size, so the log could fill the disk before the snapshot lets the node compact it.
+ *
+ * The rule in protocol/backlog.ts cannot do this. It waits for as long as necessary, but nothing depends on a
+ * snapshot, so one that trickles must not stop the writes.
  */
 export class WriteThrottle {
   readonly #parts: Dependencies
@@ -39,7 +43,8 @@ export class WriteThrottle {
   /** `growthBytes` were applied since the snapshot began. */
   check(snapshot: Progress, growthBytes: number): void {
     const { writes, options } = this.#parts
-    const targetBytes = growthBytes - Math.max(MAX_LEAD_BYTES, options.snapshotBytes)
+    const { maxUnappliedBytes = 0, snapshotBytes } = options
+    const targetBytes = growthBytes - Math.max(maxUnappliedBytes, snapshotBytes)
     if (this.#isDelaying || !this.#wouldGain(snapshot, targetBytes)) return
     // The growth is lower than before if another snapshot has begun.
     if (Math.abs(growthBytes - this.#growthAtLastDelay) < MIN_GROWTH_BYTES) return

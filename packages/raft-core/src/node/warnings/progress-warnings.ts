@@ -1,4 +1,5 @@
 import { type Environment, runAfter } from '../../environment.ts'
+import { isBacklogged } from '../../protocol/backlog.ts'
 import { type Raft, stateOf } from '../../protocol/raft.ts'
 import { isDiskStalled } from '../../protocol/state.ts'
 import { OUTAGE_MS } from '../../warnings.ts'
@@ -15,6 +16,11 @@ const STALLS = {
     limitMs: STALL_MS,
     message:
       'has applied no committed entry for a minute. Check what the apply method is waiting for',
+  },
+  backlog: {
+    limitMs: STALL_MS,
+    message:
+      'has held back commands for a minute, because they arrive faster than it applies them. Reduce the write rate, or check its state machine and its machine',
   },
   restore: {
     limitMs: OUTAGE_MS,
@@ -78,6 +84,7 @@ export class ProgressWarnings {
     // A large snapshot takes long, and a stalled one has its own warning.
     const isCopying = snapshots.isReadingState
     if (state.unappliedTicks >= state.options.electionTicks && !isCopying) return 'apply'
+    if (isBacklogged(state)) return 'backlog'
     // For groups, the transport reports each lost process once. A blocked bootstrap has its own warning.
     return raft.leader === null && !isGroup && raft.bootstrapBlockers === null ? 'leader' : null
   }

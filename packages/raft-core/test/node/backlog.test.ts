@@ -1,0 +1,213 @@
+import { describe, expect, test } from 'vitest'
+import type { Command } from '../../src/contracts/state-machine.ts'
+import type { StartNodeOptions } from '../../src/node/node.ts'
+import { entryBytes } from '../../src/protocol/entry-window.ts'
+import type { NodeId } from '../../src/types.ts'
+import { text, voters } from '../support/messages.ts'
+import { seriesOf } from '../support/metrics.ts'
+import { ListMachine, watchOutcome, World } from '../support/world.ts'
+
+const IDS = ['a', 'b', 'c']
+const COMMAND = text('x'.repeat(1_000))
+/** The fourth command exceeds this. */
+const SMALL = { maxUnappliedBytes: 3_900 }
+
+type Outcome = ReturnType<typeof watchOutcome>
+const statusOf = (world: World, id: NodeId) => world.at(id).node.status()
+const unapplied = (world: World, id: NodeId) =>
+  statusOf(world, id).lastIndex - statusOf(world, id).appliedIndex
+const countOf = (outcomes: readonly Outcome[], state: string) =>
+  outcomes.filter((outcome) => outcome.state() === state).length
+
+function block({ machine }: { readonly machine: ListMachine }): void {
+  machine.isAsync = true
+  machine.applies.isShut = true
+}
+
+async function writeSingly(world: World, id: NodeId, count: number): Promise<Outcome[]> {
+  const outcomes: Outcome[] = []
+  while (outcomes.length < count) {
+    outcomes.push(watchOutcome(world.at(id).node.propose(COMMAND)))
+    await world.settle()
+  }
+  return outcomes
+}
+
+describe.each([0, 1 << 20])('with a cache of %d bytes', (maxWindowBytes) => {
+  const options = { ...SMALL, maxWindowBytes }
+
+  test.each(['a', 'b'])('a leader with a full log holds back the proposals of %s', async (id) => {
+    await using world = await World.of(IDS, options)
+    block(world.at('a'))
+    const outcomes = await writeSingly(world, id, 10)
+    expect(unapplied(world, 'a')).toBe(4)
+    expect(statusOf(world, 'a').isBacklogged).toBe(true)
+    world.at('a').machine.applies.open()
+    await world.tick(10)
+    expect(countOf(outcomes, 'done')).toBe(10)
+  })
+
+  test('a slow follower delays no write, causes no election, and catches up by itself', async () => {
+    await using world = await World.of(IDS, options)
+    const { term } = statusOf(world, 'a')
+    block(world.at('c'))
+    expect(countOf(await writeSingly(world, 'a', 100), 'done')).toBe(100)
+    await world.tick(100)
+    expect(unapplied(world, 'c')).toBe(4)
+    expect(statusOf(world, 'c')).toMatchObject({ term, leader: 'a', isBacklogged: true })
+    world.at('c').machine.applies.open()
+    await world.tick(200)
+    expect(world.at('c').machine.state).toHaveLength(100)
+    expect(statusOf(world, 'c').isBacklogged).toBeUndefined()
+  })
+})
+
+test('urgent proposals do not exceed the size limit', async () => {
+  await using world = await World.of(IDS, SMALL)
+  block(world.at('a'))
+  await writeSingly(world, 'a', 4)
+  for (const id of IDS) watchOutcome(world.at(id).node.propose(COMMAND, { isUrgent: true }))
+  await world.settle()
+  expect(unapplied(world, 'a')).toBe(4)
+})
+
+test('if all logs are full, a new leader commits its first entry and a membership change', async () => {
+  await using world = await World.of(IDS, SMALL)
+  for (const id of IDS) block(world.at(id))
+  await writeSingly(world, 'a', 5)
+  const { lastIndex } = statusOf(world, 'a')
+  await world.elect('b')
+  expect(statusOf(world, 'b').commitIndex).toBe(lastIndex + 1)
+  const peer = { id: 'd', address: 'd' }
+  watchOutcome(world.at('b').node.changeMembership([{ type: 'add-learner', peer }]))
+  await world.settle()
+  expect(statusOf(world, 'b').commitIndex).toBe(lastIndex + 2)
+})
+
+test.each([
+  ['a', 12],
+  ['b', 16],
+])("the proposals of %s fill a leader's next write up to %d MiB", async (id, mebibytes) => {
+  await using world = await World.of(IDS, { copyCommands: false })
+  for (const { machine } of world.members.values())
+    machine.apply = (commands) => commands.map(() => '')
+  const { appends } = world.at('a').storage
+  appends.isShut = true
+  await writeSingly(world, 'a', 1)
+  const { lastIndex } = statusOf(world, 'a')
+  const large = new Uint8Array(1 << 20)
+  const outcomes = Array.from({ length: 30 }, () => watchOutcome(world.at(id).node.propose(large)))
+  await world.tick(2)
+  expect(statusOf(world, 'a').lastIndex).toBe(lastIndex + mebibytes)
+  appends.open()
+  await world.tick(20)
+  expect(countOf(outcomes, 'done')).toBe(30)
+})
+
+test('the entries from before a restart count towards the limit', async () => {
+  await using world = await World.of(IDS, SMALL)
+  await writeSingly(world, 'a', 10)
+  const stateMachine = new ListMachine()
+  block({ machine: stateMachine })
+  await world.restart('c', { ...SMALL, stateMachine })
+  const { lastIndex } = statusOf(world, 'c')
+  await writeSingly(world, 'a', 10)
+  expect(statusOf(world, 'c').lastIndex).toBe(lastIndex + 1)
+})
+
+/** Needs one tick for each call of `apply`, which receives up to `PER_TICK` commands. */
+class PacedMachine extends ListMachine {
+  override isAsync = true
+
+  override apply(commands: readonly Command[]): ReturnType<ListMachine['apply']> {
+    this.applies.isShut = true
+    return super.apply(commands)
+  }
+}
+
+const PER_TICK = 5
+const TIMEOUT_TICKS = 70
+
+describe('with a state machine that applies five commands per tick', () => {
+  async function start(slow: readonly NodeId[], more: Partial<StartNodeOptions<string>> = {}) {
+    const world = new World()
+    world.tickMs = 100
+    for (const id of IDS)
+      await world.start(id, {
+        membership: voters(...IDS),
+        stateMachine: slow.includes(id) ? new PacedMachine() : new ListMachine(),
+        maxApplyBytes: PER_TICK * entryBytes(COMMAND),
+        ...more,
+      })
+    await world.elect('a')
+    await run(world, 10, { a: 1 })
+    return world
+  }
+
+  /** Proposes the given number of commands per tick at each node. */
+  async function run(world: World, ticks: number, rates: Record<NodeId, number>) {
+    const outcomes: Record<NodeId, Outcome[]> = { a: [], b: [], c: [] }
+    for (let tick = 0; tick < ticks; tick++) {
+      for (const [id, rate] of Object.entries(rates))
+        for (let count = 0; count < rate; count++)
+          outcomes[id]!.push(watchOutcome(world.at(id).node.propose(COMMAND)))
+      await world.tick()
+      for (const id of IDS) world.at(id).machine.applies.open()
+      await world.settle()
+    }
+    return outcomes as Record<'a' | 'b' | 'c', Outcome[]>
+  }
+
+  const codesOf = (outcomes: readonly Outcome[]) =>
+    new Set(outcomes.flatMap((outcome) => (outcome.error() as { code?: string })?.code ?? []))
+
+  test('a load below that rate is not held back', async () => {
+    await using world = await start(IDS)
+    const { a } = await run(world, 100, { a: 4 })
+    expect(countOf(a, 'done')).toBeGreaterThanOrEqual(396)
+    expect(statusOf(world, 'a').isBacklogged).toBeUndefined()
+  })
+
+  test('an overloaded leader serves at that rate, and the other proposals have no effect', async () => {
+    await using world = await start(['a'])
+    const { a } = await run(world, 3 * TIMEOUT_TICKS, { a: 4 * PER_TICK })
+    expect(countOf(a, 'done')).toBeGreaterThan(0.9 * PER_TICK * 3 * TIMEOUT_TICKS)
+    expect(codesOf(a)).toEqual(new Set(['PROPOSAL_DROPPED']))
+    expect(unapplied(world, 'a')).toBeLessThanOrEqual((PER_TICK * TIMEOUT_TICKS) / 3)
+    expect(statusOf(world, 'a').role).toBe('leader')
+  })
+
+  test("the leader's own proposals do not starve forwarded or urgent ones", async () => {
+    await using world = await start(['a'])
+    const { b } = await run(world, 2 * TIMEOUT_TICKS, { a: 4 * PER_TICK, b: 1 })
+    expect(countOf(b, 'failed')).toBe(0)
+    await run(world, TIMEOUT_TICKS, { a: 4 * PER_TICK, b: 4 * PER_TICK })
+    const before = statusOf(world, 'a').lastIndex
+    for (const id of IDS)
+      for (let count = 0; count < 20; count++)
+        watchOutcome(world.at(id).node.propose(COMMAND, { isUrgent: true }))
+    await world.tick()
+    expect(statusOf(world, 'a').lastIndex).toBeGreaterThanOrEqual(before + 60)
+  })
+
+  test('a follower limits its backlog to what it can soon apply', async () => {
+    await using world = await start(['c'], { maxPromotionLag: 10, maxMessageBytes: 10_000 })
+    await run(world, TIMEOUT_TICKS, { a: 2 * PER_TICK })
+    await run(world, TIMEOUT_TICKS, { a: 2 * PER_TICK })
+    expect(unapplied(world, 'c')).toBeLessThan(PER_TICK * TIMEOUT_TICKS)
+    await run(world, 4 * TIMEOUT_TICKS, {})
+    expect(world.at('c').machine.state).toHaveLength(world.at('a').machine.state.length)
+  })
+
+  test('a backlog that lasts for a minute causes one warning, and is in the metrics', async () => {
+    await using world = await start(['a'])
+    const { node, warnings } = world.at('a')
+    const isBacklogged = () => seriesOf(node)['backlogged']
+    await run(world, 500, { a: PER_TICK + 2 })
+    expect([warnings, isBacklogged()]).toEqual([[], 1])
+    await run(world, 300, { a: PER_TICK + 2 })
+    await run(world, 3 * TIMEOUT_TICKS, {})
+    expect(warnings).toEqual([expect.stringContaining('has held back commands for a minute')])
+    expect(isBacklogged()).toBe(0)
+  })
+})
