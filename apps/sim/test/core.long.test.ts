@@ -8,6 +8,7 @@ test('the core packages survive every configuration mistake, and serve clients u
     'clients',
     'different lists',
     'backups',
+    'overload',
   ])
   for (let seed = 1; left.size > 0; seed++) {
     const { violation, plan } = await simulateCore({ seed, traceLines: 0 })

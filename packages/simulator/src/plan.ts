@@ -353,6 +353,7 @@ function drawOptions(random: Random): DrawnOptions {
     maxInflightBytes: random.pick([1, 1_000, 1 << 20]),
     minBatchBytes: random.pick([0, 500, 16_384]),
     maxUncommittedBytes: random.pick([1, 5_000, 1 << 20]),
+    maxUnappliedBytes: random.derive('backlog').pick([1, 2_000, 1 << 20, 1 << 20]),
     maxWindowBytes: random.pick([0, 0, 1_000, 1 << 20]),
     maxPromotionLag: random.pick([0, 3, 1_000]),
     maxPendingReads: random.pick([1, 10, 1_000, 1_000]),

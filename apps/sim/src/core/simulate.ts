@@ -4,11 +4,14 @@ import { runBackups } from './backups.ts'
 import { runClients } from './client-scenario.ts'
 import { Deployment } from './deployment.ts'
 import { runDifferentLists } from './different-lists.ts'
+import { runOverload } from './overload.ts'
 import { type Scenario, SCENARIOS } from './scenarios.ts'
 
 const MAX_RUN_TIMEOUTS = 1_000
 /** The seeds that are multiples of this number run clients instead of a configuration mistake. */
 const CLIENTS_EVERY = 10
+/** The seeds that end in this digit have slow state machines, and too many writers. */
+const OVERLOAD_DIGIT = 3
 /** The seeds that end in this digit start the initial members with different lists. */
 const DIFFERENT_LISTS_DIGIT = 5
 /** The seeds that end in this digit back up the cluster, and restore it. */
@@ -36,6 +39,7 @@ export function simulateCore(options: {
 
 function pickScenario(world: World, seed: number): readonly [string, () => Promise<void>] {
   if (seed % CLIENTS_EVERY === 0) return ['clients', () => runClients(new Deployment(world))]
+  if (seed % 10 === OVERLOAD_DIGIT) return ['overload', () => runOverload(world)]
   if (seed % 10 === DIFFERENT_LISTS_DIGIT)
     return ['different lists', () => runDifferentLists(world)]
   if (seed % 10 === BACKUPS_DIGIT)

@@ -49,6 +49,7 @@ export function drawLiveOptions({ options }: Plan, random: Random): Partial<Live
     ...changed({ maxCommandBytes: random.pick([100, 1 << 20]) }),
     ...changed({ maxPendingProposalBytes: random.pick([1, 1_000, 1 << 20]) }),
     ...changed({ maxPendingMessages: random.pick([16, 1_000]) }),
+    ...changed({ maxUnappliedBytes: random.pick([1, 2_000, 1 << 20]) }),
   }
 }
 

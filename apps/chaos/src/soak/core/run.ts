@@ -1,5 +1,5 @@
 /** Writes many times the retained data to one stack of the core packages, and records its resource usage. */
-import { appendFile, mkdir } from 'node:fs/promises'
+import { appendFile, mkdir, readFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import { setTimeout } from 'node:timers/promises'
 import { fileURLToPath } from 'node:url'
@@ -7,6 +7,7 @@ import { planCluster } from '@coracle/tooling-processes'
 import { type Sample, SAMPLES, SAMPLES_FILE } from '../growth.ts'
 import { fileSizes, MeasuredProcess } from '../measured.ts'
 import { retry } from '../retry.ts'
+import { OVERLOAD_COMMAND_MS } from './overload.ts'
 import type { CoreCommand } from './service.ts'
 import type { MemberConfig } from './stacks.ts'
 import { VALUE_SIZES } from './values.ts'
@@ -22,6 +23,8 @@ interface CoreOptions {
 
 /** The third member misses the writes of these samples, which lie between the compared ones. */
 const OUTAGE = [7, 8]
+/** The time that the third member takes for each command, which is too long to keep up. */
+const SLOW_COMMAND_MS = 1
 /** Long enough for the leases to expire, and for the history to be compacted. */
 const SETTLE_MS = 5_000
 
@@ -41,6 +44,7 @@ export async function soakCore(options: CoreOptions): Promise<void> {
     const startedAt = performance.now()
     await using third = OUTAGE.includes(number) ? null : await start(2)
     const restart = third && { 'time: restart in ms': Math.round(performance.now() - startedAt) }
+    await third?.run({ type: 'slow', commandMs: SLOW_COMMAND_MS })
     const metrics = await Promise.race([
       runSample([first, second], third, { directory, first: (number - 1) * count, count }),
       failure,
@@ -50,6 +54,18 @@ export async function soakCore(options: CoreOptions): Promise<void> {
     const sample: Sample = { time: new Date().toISOString(), cycles: number * count, metrics }
     await appendFile(join(directory, SAMPLES_FILE), `${JSON.stringify(sample)}\n`)
     console.log(`${stack}: sample ${number}/${SAMPLES}`)
+  }
+  await Promise.race([runOverload(first, second, options), failure])
+}
+
+/** The follower and the leader take turns at having too many writers. */
+async function runOverload(leader: Member, follower: Member, options: CoreOptions): Promise<void> {
+  for (const member of [leader, follower])
+    await member.run({ type: 'slow', commandMs: OVERLOAD_COMMAND_MS })
+  for (const [role, member] of Object.entries({ follower, leader })) {
+    await member.run({ type: 'overload' })
+    const log = await readFile(join(options.directory, `${member.name}.log`), 'utf8')
+    console.log(`${options.stack}: at the ${role}, ${/"overload: (.*)"/.exec(log)?.[1]}`)
   }
 }
 

@@ -6,13 +6,15 @@ import { finished } from 'node:stream/promises'
 import type { RunningKvStore } from '@coracle/kv-state-machine'
 import { fail, log } from '../../service-support.ts'
 import { retry } from '../retry.ts'
+import { overload, setCommandMs } from './overload.ts'
 import { type MemberConfig, STACKS } from './stacks.ts'
 import { VALUE_SIZES } from './values.ts'
 
 export type CoreCommand =
   | { readonly type: 'write'; readonly first: number; readonly count: number }
   | { readonly type: 'lead'; readonly leader: string }
-  | { readonly type: 'backup' | 'read' }
+  | { readonly type: 'slow'; readonly commandMs: number }
+  | { readonly type: 'backup' | 'read' | 'overload' }
 
 const CYCLES_PER_GROUP = 10
 const RANDOM = randomBytes(1 << 20)
@@ -40,6 +42,10 @@ async function run(command: CoreCommand): Promise<unknown> {
       return await retry('stream a backup', () => finished(Readable.from(kv.backup()).resume()))
     case 'read':
       return await retry('catch up', () => kv.node.read())
+    case 'slow':
+      return setCommandMs(command.commandMs)
+    case 'overload':
+      return log(`overload: ${await overload(kv)}`)
   }
 }
 

@@ -1,13 +1,19 @@
 /** The combinations of core packages that the soak test runs. */
 import { createRequire } from 'node:module'
 import { join } from 'node:path'
-import { durableKvStateMachine, type RunningKvStore, startKvStore } from '@coracle/kv-state-machine'
+import {
+  durableKvStateMachine,
+  kvStateMachine,
+  type RunningKvStore,
+  startKvStore,
+} from '@coracle/kv-state-machine'
 import type { Peer, Storage, Transport } from '@coracle/raft-core'
 import { startGroupHost } from '@coracle/raft-core/groups'
 import { fileStateFiles, fileStorage } from '@coracle/storage-file'
 import { levelStorage, sharedLevelStorage } from '@coracle/storage-level'
 import { grpcTransport } from '@coracle/transport-grpc'
 import { tcpTransport } from '@coracle/transport-tcp'
+import { withDelay } from './overload.ts'
 
 export interface MemberConfig {
   readonly stack: string
@@ -50,7 +56,8 @@ async function startInMemory(config: MemberConfig): Promise<Member> {
   const { id, peers: membership } = config
   const storage = levelStorage(logOf(config))
   const transport = tcpTransport(networkOf(config))
-  return { kv: await startKvStore({ ...LIMITS, id, membership, storage, transport }) }
+  const stateMachine = withDelay(kvStateMachine())
+  return { kv: await startKvStore({ ...LIMITS, id, membership, storage, transport, stateMachine }) }
 }
 
 async function startOnDisk(
@@ -59,7 +66,8 @@ async function startOnDisk(
   transport: Transport,
 ): Promise<Member> {
   const { id, peers: membership, directory } = config
-  const stateMachine = durableKvStateMachine(fileStateFiles({ location: join(directory, 'state') }))
+  const files = fileStateFiles({ location: join(directory, 'state') })
+  const stateMachine = withDelay(durableKvStateMachine(files))
   return { kv: await startKvStore({ ...LIMITS, id, membership, storage, transport, stateMachine }) }
 }
 
@@ -69,7 +77,13 @@ async function startHost(config: MemberConfig): Promise<Member> {
     peers: config.peers,
     disk: sharedLevelStorage(logOf(config)),
     transport: grpcTransport(networkOf(config)),
-    start: (options) => startKvStore({ ...options, ...LIMITS, leaderPriority: 0 }),
+    start: (options) =>
+      startKvStore({
+        ...options,
+        ...LIMITS,
+        leaderPriority: 0,
+        stateMachine: withDelay(kvStateMachine()),
+      }),
   })
   return {
     kv: await host.create('main', members),
