@@ -42,8 +42,8 @@ export class Applier<Result> {
   #changedIndex: LogIndex
   /** Committed entries that were read together with the latest batch, and follow it. */
   #readAhead = NO_ENTRIES
-  /** The time that the state machine took for the latest batch. */
-  #applyMs = 0
+  /** Describes the latest batch. */
+  readonly #timing = { endMs: 0, applyMs: 0 }
 
   constructor(parts: {
     readonly raft: Raft
@@ -209,10 +209,11 @@ export class Applier<Result> {
   #apply(entries: readonly Entry[]): readonly Result[] | Promise<readonly Result[]> {
     const commands = commandsAmong(entries)
     const last = commands.at(-1)
-    this.#applyMs = 0
+    const startMs = this.#environment.now()
+    this.#timing.endMs = startMs
+    this.#timing.applyMs = 0
     if (last === undefined) return []
     this.#snapshots.noteCommand?.(last.index)
-    const startMs = this.#environment.now()
     let results: ReturnType<StateMachine<Result>['apply']>
     try {
       results = this.#stateMachine.apply(commands)
@@ -234,8 +235,10 @@ export class Applier<Result> {
     results: readonly Result[],
     startMs: number,
   ): readonly Result[] {
-    this.#applyMs = this.#environment.now() - startMs
-    this.#recorder.observe(DURATION.apply, this.#applyMs)
+    const timing = this.#timing
+    timing.endMs = this.#environment.now()
+    timing.applyMs = timing.endMs - startMs
+    this.#recorder.observe(DURATION.apply, timing.applyMs)
     this.#monitor.applied(checkResults(commands, results))
     return results
   }
@@ -252,7 +255,7 @@ export class Applier<Result> {
     }
     this.#appliedTerm = last.term
     this.#proposals.appliedTerm(last.term)
-    this.#raft.applied(last.index, { endMs: this.#environment.now(), applyMs: this.#applyMs })
+    this.#raft.applied(last.index, this.#timing)
   }
 
   /** Marks the applier as busy until the run loop processes the result of `work`. */

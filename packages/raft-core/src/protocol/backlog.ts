@@ -142,7 +142,8 @@ function measure(raft: RaftState, round: Round, endMs: number): void {
   const { backlog } = raft
   const roundMs = endMs - round.startMs
   const weight = roundMs / targetMs(raft)
-  const [kept, scale] = [Math.max(0, 1 - weight), 1 / Math.max(1, weight)]
+  const kept = Math.max(0, 1 - weight)
+  const scale = 1 / Math.max(1, weight)
   const busyMs = weight < SHORT_ROUND ? round.applyMs : roundMs
   backlog.recentEntries = kept * backlog.recentEntries + scale * (raft.appliedIndex - round.from)
   backlog.recentMs = kept * backlog.recentMs + scale * busyMs
