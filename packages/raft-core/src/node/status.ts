@@ -1,7 +1,7 @@
 import { decodeMembership, encodeMembership } from '../codec/records.ts'
-import { isBacklogged } from '../protocol/backlog.ts'
 import type { PeerStatus } from '../protocol/progress.ts'
 import { type Raft, stateOf } from '../protocol/raft.ts'
+import { isBacklogged } from '../protocol/state.ts'
 import type { Role } from '../trace.ts'
 import type { LogIndex, Membership, NodeId, Term } from '../types.ts'
 
@@ -42,7 +42,7 @@ export interface NodeStatus {
   readonly snapshotFailure?: string
   /** True while the state machine is being restored from a leader's snapshot. All reads wait. */
   readonly isRestoring?: true
-  /** True if this node has held back commands within the last request timeout, because it applies too slowly. */
+  /** True if this node has held back commands within the last request timeout, because it or a majority applies too slowly. */
   readonly isBacklogged?: true
   /** True while the timers of an idle group are stopped. Any request or failure restarts them. */
   readonly isPaused?: true

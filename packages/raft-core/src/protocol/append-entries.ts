@@ -27,9 +27,9 @@ const LOG_CONFLICT =
 
 // Leader-side functions.
 
-/** Sends zero or more entries starting at `peer.nextIndex`, along with the commit index. */
+/** Sends zero or more entries, along with the commit index. Without entries, probes at `peer.nextIndex`. */
 export function sendAppend(raft: RaftState, peer: Progress, entries: readonly Entry[]): void {
-  const prevIndex = peer.nextIndex - 1
+  const prevIndex = (entries[0]?.index ?? peer.nextIndex) - 1
   const { commitIndex } = raft
   peer.idleTicks = 0
   peer.sentCommit = Math.max(peer.sentCommit, Math.min(commitIndex, prevIndex + entries.length))

@@ -14,7 +14,7 @@ import type {
   SnapshotMeta,
   Term,
 } from '../types.ts'
-import { type ApplyTiming, noteApplied, startRound } from './backlog.ts'
+import { type ApplyTiming, noteApplied, startRound } from './apply-pace.ts'
 import { noteLoss } from './blocked-replication.ts'
 import { awaitInitialMember, isBootstrapBlocked, silentInitialMembers } from './bootstrap.ts'
 import { isCaughtUp, mayPromote } from './catch-up.ts'

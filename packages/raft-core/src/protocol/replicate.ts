@@ -155,8 +155,22 @@ export function recoverLostMessage(raft: RaftState, peer: Progress): void {
   }
   const isWaiting = peer.state === 'replicate' ? peer.matchIndex + 1 < peer.nextIndex : peer.probing
   if (!isWaiting || peer.stalledTicks <= options.heartbeatTicks) return
+  if (!peer.isHealthy) announceRequired(raft, peer)
   if (peer.probing && isProbeSmall(raft, peer)) peer.probing = false
   else sendAppend(raft, peer, NO_ENTRIES)
+}
+
+/**
+ * Sends the latest uncommitted entry that is not a command out of turn. A full follower then accepts the
+ * commands before it (see backlog.ts).
+ */
+function announceRequired(raft: RaftState, peer: Progress): void {
+  const { log, commitIndex } = raft
+  const from = Math.max(commitIndex + 1, peer.matchIndex + 1, log.windowStart)
+  if (from > log.lastIndex) return
+  const pending = log.slice(from, log.lastIndex + 1, Infinity)
+  const entry = pending.findLast(({ type }) => type !== 'command')
+  if (entry !== undefined) sendAppend(raft, peer, [entry])
 }
 
 function isProbeSmall(raft: RaftState, peer: Progress): boolean {

@@ -137,14 +137,22 @@ export interface RaftState {
   readonly effects: PendingEffects
 }
 
-/** The pace at which a node applies its log (see backlog.ts). */
+/** The pace at which a node applies its log, and the state of its admission control (see backlog.ts). */
 export interface Backlog {
   round: Round | null
   /** The entries of the recent rounds, and the time that they took. Older rounds have less weight. */
   recentEntries: number
   recentMs: number
   lastRoundMs: number
-  isIgnoringAppends: boolean
+  /** The time of a round outside the state machine, without a queue. */
+  latencyMs: number | null
+  isCongested: boolean
+  /** When the follower began to ignore commands, or null if it accepts them. */
+  fullSinceMs: number | null
+  /** The number of unapplied entries that are due to loading a snapshot. */
+  excused: number
+  /** The leader's latest entry that a backlog must not hold up. */
+  requiredIndex: LogIndex
   /** Ticks since the node last held back a command. */
   ticksSinceLimit: number
 }
@@ -295,7 +303,11 @@ export function createState(init: RaftInit): RaftState {
       recentEntries: 0,
       recentMs: 0,
       lastRoundMs: 0,
-      isIgnoringAppends: false,
+      latencyMs: null,
+      isCongested: false,
+      fullSinceMs: null,
+      excused: 0,
+      requiredIndex: 0,
       ticksSinceLimit: Infinity,
     },
     slowWrites: 0,
@@ -358,14 +370,20 @@ export function isApplyStalled({ unappliedTicks, options }: RaftState): boolean 
  */
 export function reportedPriority(raft: RaftState): Pick<HeartbeatReply, 'priority' | 'standby'> {
   const { maxPromotionLag, electionTicks } = raft.options
+  const maxLag = raft.backlog.fullSinceMs === null ? maxPromotionLag : 0
   const isBehind =
-    raft.commitIndex - raft.appliedIndex > maxPromotionLag || raft.unappliedTicks >= electionTicks
+    raft.commitIndex - raft.appliedIndex > maxLag || raft.unappliedTicks >= electionTicks
   const isLoading = raft.appliedIndex < raft.log.compacted.index
   const isDiskSlow = isDiskStalled(raft) || raft.slowWrites > 0
   if (isBehind || isLoading || isDiskSlow) return { priority: 0 }
   const priority = ownPriority(raft)
   if (priority === 0) return { priority, standby: true }
   return priority === DEFAULT_PRIORITY ? {} : { priority }
+}
+
+/** Whether the node has held back commands within the last request timeout. */
+export function isBacklogged({ backlog, options }: RaftState): boolean {
+  return backlog.ticksSinceLimit < (options.requestTimeoutTicks ?? 0)
 }
 
 /** The shortest election timeout, in milliseconds. */

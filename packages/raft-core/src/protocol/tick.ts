@@ -1,4 +1,4 @@
-import { tickBacklog } from './backlog.ts'
+import { tickBacklog } from './apply-pace.ts'
 import { stepDownIfBlocked } from './blocked-replication.ts'
 import { tickBootstrap } from './bootstrap.ts'
 import { tickCatchUp } from './catch-up.ts'

@@ -5,7 +5,7 @@ import { entryBytes } from '../../src/protocol/entry-window.ts'
 import type { NodeId } from '../../src/types.ts'
 import { text, voters } from '../support/messages.ts'
 import { seriesOf } from '../support/metrics.ts'
-import { ListMachine, watchOutcome, World } from '../support/world.ts'
+import { Gate, ListMachine, watchOutcome, World } from '../support/world.ts'
 
 const IDS = ['a', 'b', 'c']
 const COMMAND = text('x'.repeat(1_000))
@@ -84,6 +84,78 @@ test('if all logs are full, a new leader commits its first entry and a membershi
   expect(statusOf(world, 'b').commitIndex).toBe(lastIndex + 2)
 })
 
+describe('if the quorum needs a full follower that lacks commands', () => {
+  async function start(): Promise<World> {
+    const world = await World.of(IDS, { ...SMALL, maxMessageBytes: 1_000, maxInflightMessages: 2 })
+    block(world.at('c'))
+    await writeSingly(world, 'a', 20)
+    return world
+  }
+
+  test('a new leader commits its first entry, but no further command', async () => {
+    await using world = await start()
+    world.isolate('a')
+    await world.elect('b')
+    await world.tick(5)
+    const { commitIndex, lastIndex } = statusOf(world, 'b')
+    expect(commitIndex).toBe(lastIndex)
+    await writeSingly(world, 'b', 1)
+    expect(statusOf(world, 'b').commitIndex).toBe(lastIndex)
+  })
+
+  test('a membership change commits', async () => {
+    await using world = await start()
+    world.isolate('b')
+    const change = watchOutcome(world.at('a').node.changeMembership([{ type: 'remove', id: 'b' }]))
+    await world.tick(20)
+    expect(change.state()).toBe('done')
+  })
+})
+
+test('a follower accepts eight times as much during a restore, and needs no second snapshot', async () => {
+  await using world = await World.of(IDS, { ...SMALL, keepEntries: 0 })
+  world.isolate('c')
+  await writeSingly(world, 'a', 2)
+  watchOutcome(world.at('a').node.snapshot())
+  await world.settle()
+  const { machine } = world.at('c')
+  const restore = machine.restore.bind(machine)
+  const restoring = new Gate()
+  restoring.isShut = true
+  machine.restore = (chunks) => restoring.pass().then(() => restore(chunks))
+  world.heal()
+  await world.tick(5)
+  await writeSingly(world, 'a', 40)
+  const { firstIndex, lastIndex } = statusOf(world, 'c')
+  restoring.open()
+  expect(lastIndex + 1 - firstIndex).toBe(
+    Math.ceil((8 * SMALL.maxUnappliedBytes) / entryBytes(COMMAND)),
+  )
+  await world.tick(10)
+  expect([machine.state.length, world.streams.length]).toEqual([42, 1])
+})
+
+test.each([3, 4, 6])('a round trip of %d of ten ticks does not limit the writes', async (ticks) => {
+  await using world = new World()
+  world.tickMs = 100
+  for (const id of IDS)
+    await world.start(id, { membership: voters(...IDS), requestTimeoutTicks: 10 })
+  async function slowly<Result>(start: () => Result): Promise<Result> {
+    for (const id of ['b', 'c']) world.at(id).storage.appends.isShut = true
+    const result = start()
+    await world.settle()
+    await world.tick(ticks)
+    for (const id of ['b', 'c']) world.at(id).storage.appends.open()
+    await world.settle()
+    return result
+  }
+  await world.elect('a')
+  const write = (length: number) => () =>
+    Array.from({ length }, () => watchOutcome(world.at('a').node.propose(COMMAND)))
+  for (let round = 0; round < 100; round++) await slowly(write(1))
+  expect(countOf(await slowly(write(500)), 'done')).toBe(500)
+})
+
 test.each([
   ['a', 12],
   ['b', 16],
@@ -113,6 +185,19 @@ test('the entries from before a restart count towards the limit', async () => {
   const { lastIndex } = statusOf(world, 'c')
   await writeSingly(world, 'a', 10)
   expect(statusOf(world, 'c').lastIndex).toBe(lastIndex + 1)
+})
+
+test('a backlog causes a warning although each call of apply takes over an election timeout', async () => {
+  await using world = await World.of(['a'], SMALL)
+  world.tickMs = 100
+  const { machine, warnings } = world.at('a')
+  for (let call = 0; call < 35; call++) {
+    machine.applies.open()
+    block({ machine })
+    await writeSingly(world, 'a', 6)
+    await world.tick(20)
+  }
+  expect(warnings).toEqual([expect.stringContaining('has held back commands')])
 })
 
 /** Needs one tick for each call of `apply`, which receives up to `PER_TICK` commands. */
@@ -190,8 +275,28 @@ describe('with a state machine that applies five commands per tick', () => {
     expect(statusOf(world, 'a').lastIndex).toBeGreaterThanOrEqual(before + 60)
   })
 
+  test('cancelled proposals do not use up the limit', async () => {
+    await using world = await start(['a'])
+    const { node } = world.at('a')
+    const cancellation = new AbortController()
+    for (let count = 0; count < 1_000; count++)
+      watchOutcome(node.propose(COMMAND, { signal: cancellation.signal }))
+    cancellation.abort()
+    expect(countOf((await run(world, 1, { a: 1 })).a, 'done')).toBe(1)
+  })
+
+  test('a slow majority sets the pace, and few proposals time out', async () => {
+    await using world = await start(['b', 'c'])
+    const { a } = await run(world, 6 * TIMEOUT_TICKS, { a: 2 * PER_TICK })
+    const codes = a.map((outcome) => (outcome.error() as { code?: string })?.code)
+    const done = countOf(a, 'done')
+    expect(done).toBeGreaterThan(0.9 * PER_TICK * 6 * TIMEOUT_TICKS)
+    expect(codes.filter((code) => code === 'OUTCOME_UNKNOWN').length).toBeLessThan(done / 20)
+    expect(statusOf(world, 'a').isBacklogged).toBe(true)
+  })
+
   test('a follower limits its backlog to what it can soon apply', async () => {
-    await using world = await start(['c'], { maxPromotionLag: 10, maxMessageBytes: 10_000 })
+    await using world = await start(['c'], { maxMessageBytes: 10_000 })
     await run(world, TIMEOUT_TICKS, { a: 2 * PER_TICK })
     await run(world, TIMEOUT_TICKS, { a: 2 * PER_TICK })
     expect(unapplied(world, 'c')).toBeLessThan(PER_TICK * TIMEOUT_TICKS)

@@ -70,9 +70,11 @@ export class ProposalQueue<Result> {
     let taken = this.#proposals
     this.#proposals = []
     let freeBytes = maxBytes
+    let freeCount = maxCount
     if (this.#bytes >= freeBytes || taken.length > maxCount)
-      taken = taken.filter((proposal, at) => {
-        const isTaken = (freeBytes > 0 && at < maxCount) || proposal.isUrgent
+      taken = taken.filter((proposal) => {
+        const isTaken = (freeBytes > 0 && freeCount > 0) || proposal.isUrgent
+        if (!proposal.settled) freeCount -= 1
         freeBytes -= proposal.command.length
         if (!isTaken) this.#proposals.push(proposal)
         return isTaken

@@ -280,7 +280,12 @@ export class Proposals<Result> {
     this.#taken = []
     this.#queue.tick(this.#options.electionTicks)
     const isDue = (proposal: Proposal<Result>): boolean => proposal.deadline <= now
-    this.#dropQueued(now, 'no leader accepted the proposal within the request timeout', leader)
+    const hint = leader === null ? '' : '. The leader may be overloaded: retry later'
+    this.#dropQueued(
+      now,
+      `no leader accepted the proposal within the request timeout${hint}`,
+      leader,
+    )
     for (const [id, { proposals, deadline }] of this.forwarded.byId) {
       if (deadline > now) break
       this.forwarded.take(id)
@@ -290,7 +295,7 @@ export class Proposals<Result> {
     for (const proposal of this.#placed.takeAll(isDue))
       failAsUnknown(
         proposal,
-        `index ${proposal.index} was not committed within the request timeout`,
+        `index ${proposal.index} was not committed and applied within the request timeout`,
         leader,
       )
   }

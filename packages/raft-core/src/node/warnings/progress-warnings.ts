@@ -1,7 +1,6 @@
 import { type Environment, runAfter } from '../../environment.ts'
-import { isBacklogged } from '../../protocol/backlog.ts'
 import { type Raft, stateOf } from '../../protocol/raft.ts'
-import { isDiskStalled } from '../../protocol/state.ts'
+import { isBacklogged, isDiskStalled } from '../../protocol/state.ts'
 import { OUTAGE_MS } from '../../warnings.ts'
 import type { Report } from './node-warnings.ts'
 
@@ -20,7 +19,7 @@ const STALLS = {
   backlog: {
     limitMs: STALL_MS,
     message:
-      'has held back commands for a minute, because they arrive faster than it applies them. Reduce the write rate, or check its state machine and its machine',
+      'has held back commands for a minute, because they arrive faster than it or a majority can apply them. Reduce the write rate, or check the state machines and their hosts',
   },
   restore: {
     limitMs: OUTAGE_MS,
@@ -83,7 +82,10 @@ export class ProgressWarnings {
     if (applier.isRestoring) return 'restore'
     // A large snapshot takes long, and a stalled one has its own warning.
     const isCopying = snapshots.isReadingState
-    if (state.unappliedTicks >= state.options.electionTicks && !isCopying) return 'apply'
+    // Under overload, each call of `apply` takes seconds.
+    const { electionTicks, tickMs } = state.options
+    const maxTicks = isBacklogged(state) ? STALL_MS / 2 / tickMs : electionTicks
+    if (state.unappliedTicks >= maxTicks && !isCopying) return 'apply'
     if (isBacklogged(state)) return 'backlog'
     // For groups, the transport reports each lost process once. A blocked bootstrap has its own warning.
     return raft.leader === null && !isGroup && raft.bootstrapBlockers === null ? 'leader' : null
