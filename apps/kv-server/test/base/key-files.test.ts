@@ -3,10 +3,12 @@
  */
 import { createPrivateKey, X509Certificate } from 'node:crypto'
 import { readFileSync } from 'node:fs'
+import { setImmediate } from 'node:timers/promises'
 import { AsnConvert } from '@peculiar/asn1-schema'
 import { Certificate } from '@peculiar/asn1-x509'
 import { afterAll, beforeAll, describe, expect, test } from 'vitest'
 import { readAuthorities, readPair, readRevoked } from '../../src/base/certificates/files.ts'
+import { extractEntries } from '../../src/base/certificates/revoked-entries.ts'
 import { pem as toPem } from '../../src/member/tls/x509.ts'
 import { Authority, type Files } from '../support/authority.ts'
 
@@ -79,6 +81,27 @@ test('reads every revocation list in a file, and rejects a truncated one', async
   expect(await read(list, authority.ca, list)).toHaveLength(2)
   await expect(read(list, list.slice(0, 100))).rejects.toThrow(/list 2 in .* is invalid/)
   await expect(read(list.slice(0, 100), list)).rejects.toThrow(/list 1 in .* is invalid/)
+})
+
+test('reads a long revocation list without blocking the event loop', async () => {
+  const others = Array.from({ length: 5_000 }, () => files)
+  const [lost, kept] = [authority.issue({ as: 'lost' }), authority.issue({ as: 'kept' })]
+  const der = derOf(readFileSync(authority.revoke('long.pem', [...others, lost]), 'utf8'))
+  let hasYielded = false
+  const turn = setImmediate().then(() => (hasYielded = true))
+  await extractEntries(der, () => {})
+  expect(hasYielded).toBe(true)
+  await turn
+  const [list] = await readRevoked(authority.write('long.crl', der))
+  const revokes = ({ cert }: Files) => list?.revokes(new X509Certificate(cert))
+  expect([lost, kept].map(revokes)).toEqual([true, false])
+})
+
+test('reads an empty revocation list, and rejects a certificate as one', async () => {
+  expect(await readRevoked(authority.revoke('empty.pem', []))).toHaveLength(1)
+  await expect(readRevoked(authority.write('cert.der', derOf(files.cert)))).rejects.toThrow(
+    /list 1 in .* is invalid/,
+  )
 })
 
 test('reads every complete certificate in a CA file', async () => {

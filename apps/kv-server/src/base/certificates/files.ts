@@ -63,7 +63,10 @@ export async function readRevoked(file: string): Promise<readonly RevocationList
   return Promise.all(
     found.map(({ der }, at) =>
       parseRevocationList(der).catch((cause: unknown) => {
-        throw new CertificateError(`revocation list ${at + 1} in ${file} is invalid`, { cause })
+        const why = cause instanceof RangeError ? `: ${cause.message}` : ''
+        throw new CertificateError(`revocation list ${at + 1} in ${file} is invalid${why}`, {
+          cause,
+        })
       }),
     ),
   )

@@ -21,6 +21,8 @@ import { splitList } from './kinds.ts'
 interface FileEntry {
   readonly name: string
   readonly text: string
+  /** The items of a list of common names, which may contain commas. */
+  readonly items?: readonly string[]
   /** The 1-based line number. */
   readonly line: number
 }
@@ -191,7 +193,11 @@ class Reader {
       if (isEmpty(value)) return []
       if (typeof meaning === 'string')
         return [
-          { name: meaning, text: this.#toFlagText(meaning, value, at), line: this.#lineAt(at) },
+          {
+            name: meaning,
+            ...this.#toFlagValue(meaning, value, document, at),
+            line: this.#lineAt(at),
+          },
         ]
       if (isMap(value)) return this.readEntries(value, document, meaning)
       throw this.wrong(at, `${found} must be a mapping`)
@@ -255,16 +261,30 @@ class Reader {
       : Object.keys(section)
   }
 
+  #toFlagValue(
+    name: string,
+    value: unknown,
+    document: Document,
+    at: number,
+  ): Pick<FileEntry, 'text' | 'items'> {
+    if (!isSeq(value)) return { text: this.#toFlagText(name, value, at) }
+    const items = value.items.map((item) =>
+      this.#toFlagText(name, this.#resolveAlias(item, document, at), at),
+    )
+    const text = items.join(',')
+    if (!name.includes('-allowed-') || items.length === 0) return { text }
+    // A template with an unset variable yields `['']`, which would allow every name.
+    if (splitList(text).length === 0)
+      throw this.wrong(at, `${name} has only empty names: add a name, or remove the key`)
+    if (name.endsWith('-cn'))
+      return { text, items: items.map((item) => item.trim()).filter(Boolean) }
+    if (items.some((item) => item.includes(',')))
+      throw this.wrong(at, `a name in ${name} contains a comma: use one list item per name`)
+    return { text }
+  }
+
   #toFlagText(name: string, value: unknown, at: number): string {
-    if (isSeq(value)) {
-      const text = value.items.map((item) => this.#toFlagText(name, item, at)).join(',')
-      // A template with an unset variable yields `['']`, which would allow every name.
-      if (name.includes('-allowed-') && value.items.length > 0 && splitList(text).length === 0)
-        throw this.wrong(at, `${name} has only empty names: add a name, or remove the key`)
-      if (name.includes('-allowed-') && value.items.some((item) => String(item).includes(',')))
-        throw this.wrong(at, `a name in ${name} contains a comma: use one list item per name`)
-      return text
-    }
+    if (isSeq(value)) return value.items.map((item) => this.#toFlagText(name, item, at)).join(',')
     if (!isScalar(value)) throw this.wrong(at, `${name} must be a value or a list of values`)
     return toFlagText(value, this.#understood.findValueKind(name))
   }

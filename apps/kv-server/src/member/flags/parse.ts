@@ -95,7 +95,14 @@ type Variables = Readonly<Record<string, string | undefined>>
  * Maps each explicitly set flag to its raw value (`text`) and its source (`by`). The source is a
  * command-line flag, an environment variable or a config file line.
  */
-type Given = Map<string, { readonly text: string; readonly by: string }>
+interface GivenValue {
+  readonly text: string
+  /** Replaces `text` if it could not be split correctly. */
+  readonly items?: readonly string[]
+  readonly by: string
+}
+
+type Given = Map<string, GivenValue>
 
 /** Converts a flag name to its environment variable, such as `data-dir` to `ETCD_DATA_DIR`. */
 export function toVariableName(flag: string): string {
@@ -183,11 +190,11 @@ function readFileSettings(path: string, outside: Given, warnings: string[]): Giv
       warnings.push(`${what.by} is ignored: --config-file=${path} is set`)
   const file = readConfigFile(path, { names: ALL_NAMES, suggested: SUGGESTED, findValueKind })
   warnings.push(...file.warnings)
-  for (const { name, text, line } of file.entries) {
+  for (const { name, line, ...value } of file.entries) {
     const by = `${path}:${line}: ${name}`
     if (name === CONFIG_FILE)
       throw new ConfigFileError(`${by} is not allowed in a configuration file`)
-    keep(given, name, { text, by }, warnings)
+    keep(given, name, { ...value, by }, warnings)
   }
   return given
 }
@@ -205,12 +212,7 @@ function findValueKind(option: string): ValueKind {
  * Stores a flag value, translating a deprecated flag name to its current name. If both names are
  * set, the current name wins.
  */
-function keep(
-  given: Given,
-  name: string,
-  what: { readonly text: string; readonly by: string },
-  warnings: string[],
-): void {
+function keep(given: Given, name: string, what: GivenValue, warnings: string[]): void {
   const present = OLD_NAMES.get(name)
   if (present === undefined) {
     given.set(name, what)
@@ -222,7 +224,8 @@ function keep(
 
 function parseSetting(name: FlagName, given: Given, warnings: string[]): unknown {
   const { parse, default: initial, substitute } = FLAGS[name]
-  const { text, by } = given.get(name) ?? { text: initial, by: '' }
+  const { text, items, by } = given.get(name) ?? { text: initial, by: '' }
+  if (items !== undefined) return items
   try {
     return parse(text)
   } catch (error) {

@@ -30,6 +30,15 @@ function read(
 }
 
 describe('--config-file', () => {
+  test('accepts an alias in a list, and a comma in a common name', () => {
+    const path = file(
+      "name: &name a\npeer-transport-security: { allowed-cn: [*name, 'Acme, Inc.'] }",
+    )
+    expect(parseCommandLine([`--config-file=${path}`], {})).toMatchObject({
+      settings: { 'peer-cert-allowed-cn': ['a', 'Acme, Inc.'] },
+    })
+  })
+
   test("accepts etcd's configuration keys and uses defaults for empty values", () => {
     const { config, warnings } = read(`
 # This is the configuration file for the etcd server.
@@ -226,7 +235,8 @@ listen-client-urls: https://127.0.0.1:2379
     ['<<: text', ':1: << must refer to another mapping'],
     ['peer-transport-security: &a { <<: *a }', ':1: << must refer to another mapping'],
     ["peer-transport-security: { allowed-cn: [''] }", ':1: peer-cert-allowed-cn has only empty'],
-    ["client-transport-security: { allowed-cn: ['a,b'] }", 'contains a comma'],
+    ["client-transport-security: { allowed-hostname: ['a,b'] }", 'contains a comma'],
+    ['listen-client-urls: &a [*a]', ':1: listen-client-urls must be a value or a list'],
     ['client-transport-security: { crl-file: a }', 'would revoke no certificate here'],
     ['- name', 'must be a mapping of names to values'],
     ['config-file: other.yml', 'is not allowed in a configuration file'],
