@@ -60,3 +60,9 @@ function listKnownOptions(): readonly string[] {
   if (reported.length === 0) throw new Error('the API reports list no properties: run pnpm api')
   return [...reported, ...NODE_TLS_OPTIONS].filter((name) => !NOT_OPTIONS.has(name))
 }
+
+/** Returns an object that has the same properties as getters of its class, which a spread drops. */
+export function inherited<Options extends object>(options: Options): Options {
+  const getters = Object.entries(options).map(([name, value]) => [name, { get: () => value }])
+  return Object.create(Object.create(Object.prototype, Object.fromEntries(getters))) as Options
+}

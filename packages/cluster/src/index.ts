@@ -30,6 +30,6 @@ export type { Endpoint, Network, Port } from './network/network.ts'
 export type { Secret } from './network/secret.ts'
 export type { SocketOptions } from './network/sockets.ts'
 export type { TlsFiles } from './network/tls-files.ts'
-export type { ClusterOptions, MemberOptions } from './options.ts'
+export { type ClusterOptions, MEMBER_OPTIONS, type MemberOptions } from './options.ts'
 
 export * from './deprecated.ts'

@@ -210,12 +210,18 @@ const OWN_OPTIONS: Record<Exclude<keyof MemberOptions<unknown>, keyof NodeOption
   copyCommands: true,
 }
 
+/** @internal */
+export const MEMBER_OPTIONS: readonly string[] = Object.keys({
+  ...OWN_OPTIONS,
+  ...resolveOptions({}),
+})
+
 /**
  * Validates the options and applies defaults. Throws a TypeError or RangeError that names the
  * invalid option.
  */
 export function resolveSettings(options: ClusterOptions): Settings {
-  checkOptionNames(options, Object.keys({ ...OWN_OPTIONS, ...resolveOptions({}) }))
+  checkOptionNames(options, MEMBER_OPTIONS)
   const { name = 'coracle', address = NO_ADDRESS, log = consoleLog, lockTimeoutMs = 0 } = options
   checkString('address', address)
   checkFunction('log', log)

@@ -1,9 +1,11 @@
 import type { AllowUndefined } from '@coracle/raft-core'
+import { checkObject, copyOptions } from '@coracle/raft-core/checks'
 import { rejectionOf, warnUnknownCallOptions } from '@coracle/raft-core/internal'
 import { consoleLog, guardLog } from '@coracle/raft-core/log'
 import type { RunningMember } from './member/member.ts'
 import { isRemoval } from './member/shutdown.ts'
 import { startInThisThread } from './member/start-member.ts'
+import { MEMBER_OPTIONS } from './options.ts'
 import type { MemberOptions } from './options.ts'
 import { startInWorker } from './thread/main/start-in-worker.ts'
 
@@ -27,8 +29,9 @@ import { startInWorker } from './thread/main/start-in-worker.ts'
 export async function startMember<Result>(
   options: AllowUndefined<MemberOptions<Result>>,
 ): Promise<RunningMember<Result>> {
-  const start = options?.workerThread === true ? startInWorker : startInThisThread
-  const member = await start(options as MemberOptions<Result>)
+  checkObject('options', options)
+  const start = options.workerThread === true ? startInWorker : startInThisThread
+  const member = await start(copyOptions(options, MEMBER_OPTIONS) as MemberOptions<Result>)
   const log = guardLog(options.log ?? consoleLog)
   const report = (cause: Error | null): void => {
     if (cause === null || isRemoval(cause)) return

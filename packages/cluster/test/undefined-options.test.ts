@@ -2,7 +2,7 @@ import { memoryDisk, memoryStorage } from '@coracle/storage-memory'
 import { freeAddresses } from '@coracle/tooling-test-support'
 import { certify } from '@coracle/tooling-test-support/certificates'
 import { buffer } from 'node:stream/consumers'
-import { withUndefined } from '@coracle/tooling-test-support/options'
+import { inherited, withUndefined } from '@coracle/tooling-test-support/options'
 import { expect, test } from 'vitest'
 import { recoverMember, restoreBackup, startMember } from '../src/index.ts'
 import { HttpClient } from '../src/network/http.ts'
@@ -41,4 +41,15 @@ test('management requests use the default for an undefined TLS option', async ()
   await startInRealTime({ address, founders: [address], electionTicks: 2, tls })
   const to = { host: '127.0.0.1', port: Number(address.split(':')[1]) }
   await expect(new HttpClient(tls, 30_000).post(to, '{}')).rejects.toThrow('status 400')
+})
+
+test('a member uses inherited options', async () => {
+  const types: string[] = []
+  const trace = ({ type }: { readonly type: string }): void => {
+    types.push(type)
+  }
+  const options = { stateMachine: counter(), storage: memoryStorage(), trace, log() {} }
+  await using member = await startMember(inherited(options))
+  await member.node.propose(COMMAND)
+  expect(types).not.toEqual([])
 })

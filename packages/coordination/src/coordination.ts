@@ -1,5 +1,5 @@
 import type { Condition, EtcdClient } from '@coracle/etcd-client'
-import { checkType } from '@coracle/etcd-client/carrier'
+import { checkType, copyOptions } from '@coracle/etcd-client/carrier'
 import type { Holder } from './grant.ts'
 import { lead } from './lead.ts'
 import { type Leader, readLeader } from './leader.ts'
@@ -134,5 +134,5 @@ function split<Result>(
   const [options, callback] = rest.length === 1 ? [{}, ...rest] : rest
   checkType('callback', callback, 'function')
   checkOptions(options, known)
-  return [{ ...options }, callback]
+  return [copyOptions(options, known), callback]
 }

@@ -1,5 +1,5 @@
 import { startServer } from '@coracle/etcd-api'
-import { withUndefined } from '@coracle/tooling-test-support/options'
+import { inherited, withUndefined } from '@coracle/tooling-test-support/options'
 import { expect, test } from 'vitest'
 import { coordination, observeLeader } from '../src/index.ts'
 
@@ -21,4 +21,11 @@ test('locks, elections and schedules use the default for an undefined option', a
   const schedule = withUndefined({ next, runs: 'at-most-once', signal: ran.signal })
   await locks.schedule('b', schedule, () => ran.abort())
   expect([led.signal.aborted, ran.signal.aborted]).toEqual([true, true])
+})
+
+test('an election uses an inherited signal', async () => {
+  await using server = await startServer()
+  const led = new AbortController()
+  await coordination(server.client).lead('a', inherited({ signal: led.signal }), () => led.abort())
+  expect(led.signal.aborted).toBe(true)
 })

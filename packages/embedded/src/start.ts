@@ -10,12 +10,14 @@ import {
   formatMetrics,
   guardLog,
   loggedDiskSpace,
+  MEMBER_OPTIONS,
   type RunningMember,
   startMember,
 } from '@coracle/cluster'
 import {
   type ClusteredServer,
   type EtcdServerOptions,
+  LIMIT_NAMES,
   startClusteredServer,
 } from '@coracle/etcd-api'
 import type { KvResult } from '@coracle/kv-state-machine'
@@ -26,7 +28,7 @@ import {
   systemEnvironment,
   type Waiting,
 } from '@coracle/raft-core'
-import { checkArray, checkObject, omitUndefined } from '@coracle/raft-core/checks'
+import { checkArray, checkObject, copyOptions, omitUndefined } from '@coracle/raft-core/checks'
 import manifest from '../package.json' with { type: 'json' }
 import { type EmbeddedBackupOptions, prepareBackupAgent } from './backups/continuous.ts'
 import { resolveLocation } from './directory.ts'
@@ -99,6 +101,21 @@ export interface RunningEmbedded extends Embedded {
   addMetrics(this: void, source: MetricsSource): () => void
 }
 
+const OPTIONS = [
+  ...MEMBER_OPTIONS,
+  'listenClients',
+  'corsOrigins',
+  'browserHosts',
+  'autoCompaction',
+  'limits',
+  'auth',
+  'audit',
+  'slowRequests',
+  'logRedaction',
+  'logRedactionSecret',
+  'backup',
+  'platform',
+]
 const UNSUPPORTED = ['storage', 'environment']
 const LOCK_RETRY_MS = 50
 const RETENTION_MS = 300_000
@@ -123,7 +140,7 @@ export async function startEmbedded(
   const location = resolveLocation(options.location)
   const clock = systemEnvironment()
   const deadline = clock.now() + (options.lockTimeoutMs ?? 0)
-  for (let attempt = options; ; attempt = { ...options, lockTimeoutMs: 0 }) {
+  for (let attempt = copyOptions(options, OPTIONS); ; attempt = { ...attempt, lockTimeoutMs: 0 }) {
     try {
       return await start({ ...attempt, location } as EmbeddedOptions)
     } catch (error) {
@@ -177,7 +194,7 @@ async function start(options: EmbeddedOptions): Promise<RunningEmbedded> {
       limits: {
         quotaBackendBytes: QUOTA_BYTES,
         maxTxnOps: MAX_TXN_OPS,
-        ...omitUndefined(limits),
+        ...omitUndefined(copyOptions(limits, LIMIT_NAMES)),
         maxRequestBytes,
       },
       auth,

@@ -1,6 +1,6 @@
-import { withUndefined } from '@coracle/tooling-test-support/options'
+import { inherited, withUndefined } from '@coracle/tooling-test-support/options'
 import { expect, test } from 'vitest'
-import { recoverEmbedded, restoreEmbedded } from '../src/index.ts'
+import { recoverEmbedded, restoreEmbedded, startEmbedded } from '../src/index.ts'
 import { newDirectory, QUIET, start } from './support.ts'
 
 test('an embedded server keeps its own default limits if they are undefined', async () => {
@@ -20,4 +20,11 @@ test('restore and recovery accept undefined options', async () => {
   await restoreEmbedded(original.member.backup(), withUndefined({ location }))
   await recoverEmbedded(withUndefined({ location }))
   expect(await (await start({ location })).client.get('a')).toMatchObject({ text: '1' })
+})
+
+test('an embedded server uses inherited options', async () => {
+  const options = { location: await newDirectory(), limits: inherited({ maxTxnOps: 1 }), ...QUIET }
+  await using server = await startEmbedded(inherited(options))
+  const success = ['a', 'b'].map((put) => ({ put, value: '' }))
+  await expect(server.client.txn({ success })).rejects.toThrow('too many operations')
 })

@@ -41,7 +41,7 @@ export { hasUnappliedAuthChange } from './services/access/unapplied-auth.ts'
 export { checkJwtKeys } from './services/access/jwt-tokens.ts'
 export { JWT_METHODS, type JwtMethod, type JwtOptions } from './services/options/jwt.ts'
 export type { EtcdAuthOptions } from './services/options/auth.ts'
-export type { EtcdLimits } from './services/options/limits.ts'
+export { type EtcdLimits, LIMIT_NAMES } from './services/options/limits.ts'
 export type { EtcdNode } from './services/options/node.ts'
 export type { EtcdServicesOptions } from './services/options/options.ts'
 export type {

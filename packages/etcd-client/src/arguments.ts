@@ -26,6 +26,21 @@ export function omitUndefined<Options extends object>(options: Options): Options
   return Object.fromEntries(given) as Options
 }
 
+/**
+ * Copies a caller's own properties, and the inherited ones with these names. A spread would silently drop
+ * a getter of a class.
+ */
+export function copyOptions<Options extends object>(
+  options: Options,
+  names: readonly string[],
+): Options {
+  const copy = { ...options }
+  for (const name of names)
+    if (!Object.hasOwn(copy, name) && name in Object(options))
+      Reflect.set(copy, name, Reflect.get(options, name))
+  return copy
+}
+
 /** Throws unless the value is an object with only these properties. */
 export function checkNames(name: string, value: unknown, known: readonly string[]): void {
   checkObject(name, value)

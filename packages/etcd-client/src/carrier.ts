@@ -5,7 +5,7 @@
  * @internal
  * @packageDocumentation
  */
-export { checkType, omitUndefined } from './arguments.ts'
+export { checkType, copyOptions, omitUndefined } from './arguments.ts'
 export { AbortScope, interruptible, onAbort, unlessAborted, whenAborted } from './call/abort.ts'
 export { captureContext, detached, type InContext } from './call/async-context.ts'
 export {

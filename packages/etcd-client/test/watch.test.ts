@@ -197,6 +197,19 @@ describe('a mirror', () => {
     expect(await starting).toMatchObject({ message: errors.noLeader.message })
   })
 
+  test.each([false, true])('warns of a timeout, unless it is observed (%s)', async (isObserved) => {
+    using warn = vi.spyOn(process, 'emitWarning').mockImplementation(() => {})
+    const { etcd, next } = scripted()
+    const end = new AbortController()
+    const starting = etcd.mirror('k', { signal: end.signal })
+    await (await next()).answer(at(10))
+    const mirror = await starting
+    if (isObserved) mirror.ended.throwIfAborted()
+    end.abort(new DOMException('over', 'TimeoutError'))
+    await mirror.close()
+    expect(warn).toHaveBeenCalledTimes(isObserved ? 0 : 1)
+  })
+
   test('stops and rejects waiters when onChange throws', async () => {
     const { etcd, next } = scripted()
     const starting = etcd.mirror('k', { onChange: ({ events }) => events[0]?.pair.json() })
@@ -206,4 +219,15 @@ describe('a mirror', () => {
     for (const response of [created(10), events(11)]) await stream.answer(response)
     expect([await waiting, stream.isCanceled]).toEqual([expect.any(SyntaxError), true])
   })
+})
+
+test('a watch uses a signal that its options inherit', async () => {
+  const { etcd, next } = scripted()
+  const end = new AbortController()
+  const options = Object.create({ signal: end.signal }) as { signal: AbortSignal }
+  const pending = etcd.watch('k', options)[Symbol.asyncIterator]().next()
+  const stream = await next()
+  await stream.answer(created(10))
+  end.abort()
+  expect([(await pending).done, stream.isCanceled]).toEqual([true, true])
 })

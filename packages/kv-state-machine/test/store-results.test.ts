@@ -69,3 +69,17 @@ test('a watch yields its buffered events before it throws a disk error', async (
   expect((await events.next()).value).toMatchObject({ pair: { keyText: 'b' } })
   await expect(events.next()).rejects.toThrow('the disk failed')
 })
+
+test("an unread event does not refer to the store's memory", async () => {
+  const stateMachine = kvStateMachine()
+  const watches = new Watches(stateMachine, virtualTime())
+  const events = watches.open({ key: bytes('a'), rangeEnd: bytes(''), startRevision: 2 }, undefined)
+  const first = events.next()
+  applyPut(stateMachine, 'a')
+  await first
+  applyPut(stateMachine, 'a', 'unread')
+  // A view of the segment would show this change.
+  read(stateMachine, 'a').kvs[0]!.value.fill(0)
+  expect((await events.next()).value).toMatchObject({ pair: { text: 'unread' } })
+  await events.return?.()
+})

@@ -64,6 +64,23 @@ export function omitUndefined<Options extends object>(options: Options): Defined
   return Object.fromEntries(given) as Defined<Options>
 }
 
+/**
+ * Copies a caller's own properties, and the inherited ones with these names. A spread would silently drop
+ * a getter of a class.
+ *
+ * @internal
+ */
+export function copyOptions<Options extends object>(
+  options: Options,
+  names: readonly string[],
+): Options {
+  const copy = { ...options }
+  for (const name of names)
+    if (!Object.hasOwn(copy, name) && name in Object(options))
+      Reflect.set(copy, name, Reflect.get(options, name))
+  return copy
+}
+
 /** Checks that an object implements the given methods. */
 export function checkMethods<Part>(
   name: string,

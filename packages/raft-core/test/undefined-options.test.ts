@@ -2,6 +2,7 @@ import { expect, test } from 'vitest'
 import { START_OPTIONS } from '../src/node/node.ts'
 import { resolveOptions } from '../src/options.ts'
 import { NETWORK_OPTIONS, resolveNetworkOptions } from '../src/transport/options.ts'
+import { inboundTls, mergeTls, outboundTls, type PeerTls } from '../src/transport/tls-options.ts'
 import { voters } from './support/messages.ts'
 import { watchOutcome, World } from './support/world.ts'
 
@@ -17,6 +18,25 @@ test('startNode uses the default for an undefined option, and reconfigure keeps 
   const changed = node.reconfigure(unset(START_OPTIONS))
   await world.settle()
   expect(await changed).toEqual(resolveOptions({ keepEntries: 7 }))
+})
+
+test('reconfigure and TLS use inherited options', async () => {
+  class Options {
+    get keepEntries(): number {
+      return 7
+    }
+
+    get ca(): string {
+      return 'authority'
+    }
+  }
+  await using world = await World.of(['a'])
+  const changed = world.at('a').node.reconfigure(new Options())
+  await world.settle()
+  expect(await changed).toMatchObject({ keepEntries: 7 })
+  const tls: PeerTls = new Options()
+  for (const options of [inboundTls(tls), outboundTls(tls), mergeTls(tls, {}), mergeTls({}, tls)])
+    expect(options).toMatchObject({ ca: 'authority' })
 })
 
 test('a read uses maxLagMs if atLeast is undefined', async () => {

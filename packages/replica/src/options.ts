@@ -1,6 +1,12 @@
 /** Replica options and defaults. */
 import { resolve } from 'node:path'
-import { type ClusterOptions, consoleLog, guardLog, type Log } from '@coracle/cluster'
+import {
+  type ClusterOptions,
+  consoleLog,
+  guardLog,
+  type Log,
+  MEMBER_OPTIONS,
+} from '@coracle/cluster'
 import {
   type Environment,
   type NodeOptions,
@@ -97,6 +103,14 @@ const DEFAULT_ABSENCE_MS = 30_000
  * limit log replay after a crash.
  */
 const CHECKS_PER_SNAPSHOT = 10
+
+export const REPLICA_OPTIONS: readonly string[] = [
+  ...MEMBER_OPTIONS,
+  ...Object.keys(DEFAULT_LIMITS),
+  'warnStateBytes',
+  'onDivergence',
+  'wallClock',
+]
 
 /**
  * Splits the options into replica settings and cluster options. Throws a RangeError for an invalid

@@ -1,5 +1,5 @@
 import { memoryStorage } from '@coracle/storage-memory'
-import { withUndefined } from '@coracle/tooling-test-support/options'
+import { inherited, withUndefined } from '@coracle/tooling-test-support/options'
 import { expect, test } from 'vitest'
 import { defineMachine, startReplica } from '../src/index.ts'
 import { resolveSettings } from '../src/options.ts'
@@ -18,4 +18,9 @@ test('machines, commands and reads accept undefined options', async () => {
   await using replica = await startReplica(machine, options)
   await replica.commands.add(2, withUndefined())
   expect(await replica.read(({ count }) => count, withUndefined())).toBe(2)
+})
+
+test('a replica uses inherited options', async () => {
+  const options = inherited({ storage: memoryStorage(), log() {}, maxCommandBytes: 0 })
+  await expect(startReplica(defineMachine(counter), options)).rejects.toThrow('maxCommandBytes')
 })

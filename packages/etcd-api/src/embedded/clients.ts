@@ -10,7 +10,7 @@ import {
   NotSentError,
 } from '@coracle/etcd-client/carrier'
 import type { Environment } from '@coracle/raft-core'
-import { warnUnknownOptions } from '@coracle/raft-core/checks'
+import { copyOptions, warnUnknownOptions } from '@coracle/raft-core/checks'
 import { stopped } from '../protocol/errors.ts'
 import { type InProcessClient, inProcessClient } from '../server/in-process/client.ts'
 import type { Member } from './member.ts'
@@ -34,7 +34,10 @@ export class Clients {
 
   connect(slots: readonly MemberSlot[], options: ClientOptions = {}): InProcessClient {
     warnUnknownOptions('connect', { ...options }, CLIENT_OPTIONS)
-    return inProcessClient(this.#carrier(slots), { ...options, environment: this.#clock })
+    return inProcessClient(this.#carrier(slots), {
+      ...copyOptions(options, CLIENT_OPTIONS),
+      environment: this.#clock,
+    })
   }
 
   /** Advances the clock and waits for any triggered keep-alives to complete. */

@@ -19,7 +19,7 @@ import { etcdMetrics } from '../services/metrics/etcd-metrics.ts'
 import { memberIdOf } from '../protocol/ids.ts'
 import { embeddedAccess } from '../server/http/access-control.ts'
 import { type EtcdServerOptions, type RunningEtcdServer, serveEtcd } from '../server/server.ts'
-import { warnUnknownServerOptions } from '../services/options/unknown-options.ts'
+import { copyServerOptions, warnUnknownServerOptions } from '../services/options/unknown-options.ts'
 import { Clients } from './clients.ts'
 import type { Controls } from './controls.ts'
 import { checkEmbedded, type EmbeddedOptions, type Member, publish } from './member.ts'
@@ -97,7 +97,7 @@ export async function startClusteredServer<Started extends StartedMember>(
 ): Promise<ClusteredServer<Started>> {
   checkEmbedded(options)
   warnUnknownServerOptions('startServer', options, ['parts'])
-  const { cluster, listen = [], parts, ...rest } = options
+  const { cluster, listen = [], parts, ...rest } = copyServerOptions(options)
   const others = omitUndefined(rest)
   checkFunction('cluster', cluster)
   if ('storage' in others)

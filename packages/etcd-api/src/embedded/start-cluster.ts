@@ -3,7 +3,7 @@ import { systemEnvironment } from '@coracle/raft-core'
 import { checkArray, checkInteger } from '@coracle/raft-core/checks'
 import type { EtcdId } from '../protocol/ids.ts'
 import type { InProcessClient } from '../server/in-process/client.ts'
-import { warnUnknownServerOptions } from '../services/options/unknown-options.ts'
+import { copyServerOptions, warnUnknownServerOptions } from '../services/options/unknown-options.ts'
 import { Clients } from './clients.ts'
 import { type Controls, controls } from './controls.ts'
 import { checkEmbedded, type EmbeddedOptions, type Member, publish } from './member.ts'
@@ -75,7 +75,7 @@ export async function startCluster(options: StartClusterOptions = {}): Promise<E
   checkInteger('members', size, 1)
   if (size > MAX_MEMBERS)
     throw new RangeError(`members must be at most ${MAX_MEMBERS}, not ${size}`)
-  const group = new MemberGroup(size, { ...options, environment })
+  const group = new MemberGroup(size, { ...copyServerOptions(options), environment })
   try {
     await group.restore()
     for (const { member, name } of group.slots) await publish(member as Member, name)

@@ -5,7 +5,7 @@ import { memoryStorage } from '@coracle/storage-memory'
 import { memoryNetwork } from '@coracle/transport-memory'
 import { clusterId, memberId, nodeIdOf } from '../protocol/ids.ts'
 import type { RunningEtcdServer } from '../server/server.ts'
-import { warnUnknownServerOptions } from '../services/options/unknown-options.ts'
+import { copyServerOptions, warnUnknownServerOptions } from '../services/options/unknown-options.ts'
 import { Clients } from './clients.ts'
 import {
   type ClusteredServer,
@@ -74,7 +74,7 @@ export async function startServer(
 
 async function startAlone(options: StartServerOptions): Promise<EmbeddedServer> {
   warnUnknownServerOptions('startServer', options, ['storage'])
-  const { storage: givenStorage, listen = [], ...others } = options
+  const { storage: givenStorage, listen = [], ...others } = copyServerOptions(options)
   const id = memberId([PEER_URL], CLUSTER_TOKEN)
   const storage = givenStorage ?? memoryStorage()
   const transport = memoryNetwork().transport(nodeIdOf(id))

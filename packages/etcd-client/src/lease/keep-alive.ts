@@ -4,11 +4,13 @@
  */
 import { Code } from '@coracle/etcd-protocol'
 import { type EtcdError, leaseNotFound } from '@coracle/etcd-protocol/errors'
+import { copyOptions } from '../arguments.ts'
 import { onAbort } from '../call/abort.ts'
 import { detached } from '../call/async-context.ts'
 import type { Caller } from '../call/caller.ts'
 import { ClientError, is, markShutdown } from '../call/client-error.ts'
 import { after } from '../call/environment.ts'
+import { CALL_OPTIONS } from '../call/options.ts'
 import type { CallOptions } from '../call/options.ts'
 import { withPrintableIds } from '../printable.ts'
 import { grant, type GrantedLease, renew, revoke } from './leases.ts'
@@ -120,7 +122,8 @@ function keepAlive(
 
   function end(options?: CallOptions): Promise<void> {
     ended.abort(new ClientError(leaseNotFound))
-    return revoke(caller, id, { ...options, metadata: options?.metadata ?? metadata })
+    const given = copyOptions(options ?? {}, CALL_OPTIONS)
+    return revoke(caller, id, { ...given, metadata: given.metadata ?? metadata })
   }
 
   function close(): Promise<void> {

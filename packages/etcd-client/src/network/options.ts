@@ -1,7 +1,15 @@
 /** Network transport options and defaults. */
 import { isIP } from 'node:net'
 import { type ConnectionOptions, createSecureContext, type SecureContextOptions } from 'node:tls'
-import { checkObject, flag, list, omitUndefined, positive, text } from '../arguments.ts'
+import {
+  checkObject,
+  copyOptions,
+  flag,
+  list,
+  omitUndefined,
+  positive,
+  text,
+} from '../arguments.ts'
 import { type Endpoint, parseEndpoint } from './endpoint.ts'
 import { checkHostName, trustAuthorities } from './trust.ts'
 
@@ -86,8 +94,26 @@ function tlsSource(tls: NetworkOptions['tls']): () => ConnectionOptions {
   return () => parsed
 }
 
-function parseTls(tls: ClientTls): ConnectionOptions {
-  checkObject('tls', tls)
+/** The options that decide whom the client trusts, and how it identifies itself. */
+const TLS_OPTIONS = [
+  'ca',
+  'crl',
+  'cert',
+  'key',
+  'pfx',
+  'passphrase',
+  'servername',
+  'minVersion',
+  'maxVersion',
+  'ciphers',
+  'rejectUnauthorized',
+  'checkServerIdentity',
+  'allowPartialTrustChain',
+]
+
+function parseTls(given: ClientTls): ConnectionOptions {
+  checkObject('tls', given)
+  const tls = copyOptions(given, TLS_OPTIONS)
   // Node would silently parse a file path as an empty certificate list.
   for (const name of ['ca', 'cert', 'key'] as const)
     if (typeof tls[name] === 'string' && !tls[name].includes('-----BEGIN'))

@@ -65,7 +65,8 @@ class RangeMirror implements Mirror {
   readonly pairs = new Map<string, Pair>()
   revision = 0
   readonly #end = new AbortController()
-  readonly ended = this.#end.signal
+  /** Whether the program has looked at `ended`. */
+  #isObserved = false
   readonly #caller: Caller
   readonly #keys: Keys
   readonly #onChange: (batch: WatchBatch) => void
@@ -78,26 +79,36 @@ class RangeMirror implements Mirror {
     this.#onChange = callback('onChange', onChange)
   }
 
+  get ended(): AbortSignal {
+    this.#isObserved = true
+    return this.#end.signal
+  }
+
   async start(options: MirrorOptions): Promise<void> {
     const { signal, timeoutMs, waitForReady, retry, metadata, pageSize } = options
     this.#apply(await this.#list({ signal, timeoutMs, waitForReady, retry, metadata, pageSize }))
-    const release = onAbort(signal, () => this.#end.abort(signal?.reason))
+    // The caller may have meant a timeout only for the initial load.
+    const release = onAbort(signal, () =>
+      signal?.reason?.name === 'TimeoutError'
+        ? this.#fail(signal.reason)
+        : this.#end.abort(signal?.reason),
+    )
     this.#following = this.#follow({
-      signal: this.ended,
+      signal: this.#end.signal,
       timeoutMs: Infinity,
       waitForReady: true,
       retry: true,
       metadata,
       pageSize,
     })
-      .catch((error: unknown) => this.#end.abort(error))
+      .catch((error: unknown) => this.#fail(error))
       .finally(release)
   }
 
   async reached(revision: number, options?: CallOptions): Promise<void> {
     if (this.revision >= integer('revision', revision)) return
     using attempts = this.#caller.begin(options)
-    attempts.endWith(this.ended)
+    attempts.endWith(this.#end.signal)
     let check = (): void => {}
     const reached = new Promise<void>((resolve) => {
       check = () => (this.revision >= revision ? resolve() : undefined)
@@ -121,6 +132,15 @@ class RangeMirror implements Mirror {
 
   [Symbol.asyncDispose](): Promise<void> {
     return this.close()
+  }
+
+  #fail(error: unknown): void {
+    if (!this.#end.signal.aborted && !this.#isObserved && !this.#caller.isClosed)
+      process.emitWarning(
+        `a mirror has stopped, and its data is now stale (${String(error)}). Start another when its ended signal aborts`,
+        'CoracleWarning',
+      )
+    this.#end.abort(error)
   }
 
   async #follow(options: PageOptions): Promise<void> {

@@ -9,12 +9,12 @@ import {
   WatchCreateRequest_FilterType,
   type WatchResponse,
 } from '@coracle/etcd-protocol/wire'
-import { choice, flag, integer, positive } from '../arguments.ts'
+import { choice, copyOptions, flag, integer, positive } from '../arguments.ts'
 import { interruptible } from '../call/abort.ts'
 import type { Attempts } from '../call/attempts.ts'
 import type { Caller } from '../call/caller.ts'
 import { ClientError, is } from '../call/client-error.ts'
-import { type CallOptions, checkCallOptions } from '../call/options.ts'
+import { CALL_OPTIONS, type CallOptions, checkCallOptions } from '../call/options.ts'
 import { revisionOf } from '../kv/answers.ts'
 import { intervalOf, type Keys } from '../kv/keys.ts'
 import { cancellationOf } from './cancellation.ts'
@@ -89,7 +89,7 @@ function planOf(keys: Keys, options: WatchOptions): Plan {
       progressIntervalMs === undefined
         ? undefined
         : positive('progressIntervalMs', progressIntervalMs),
-    options: { ...options },
+    options: copyOptions(options, CALL_OPTIONS),
   }
 }
 

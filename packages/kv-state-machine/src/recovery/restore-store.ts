@@ -5,6 +5,7 @@ import {
   type RestoreNodeOptions,
   type Storage,
 } from '@coracle/raft-core'
+import { copyOptions } from '@coracle/raft-core/checks'
 import { CodecError } from '@coracle/raft-core/codec'
 import { bumpRevision } from './bump-revision.ts'
 
@@ -24,7 +25,15 @@ export function restoreKvStore(
 ): Promise<void> {
   const bump: FirstCommands = (data) =>
     bumpRevision({ environment: options.environment })(data).catch(explain)
-  return restoreNode(storage, backup, { ...options, firstCommands: options?.firstCommands ?? bump })
+  const given = copyOptions(options, [
+    'id',
+    'address',
+    'membership',
+    'restoredAt',
+    'environment',
+    'signal',
+  ])
+  return restoreNode(storage, backup, { ...given, firstCommands: options?.firstCommands ?? bump })
 }
 
 /** The checksum was correct, so a snapshot that cannot be decoded is not corrupt. */

@@ -317,7 +317,10 @@ export interface KvMirror extends Closable {
    */
   readonly pairs: ReadonlyMap<string, KvPair>
   readonly revision: number
-  /** Aborts when the mirror stops syncing, for example because it or its store was closed. */
+  /**
+   * Aborts when the mirror stops syncing, for example because it or its store was closed. If the program has
+   * never read this property, an error or a timeout of the mirror's signal also causes a warning.
+   */
   readonly ended: AbortSignal
   /**
    * Waits until the mirror reaches `revision`, even if that revision changed no mirrored key.

@@ -1,5 +1,11 @@
 /** Validates listen addresses and peer addresses, and determines which of them use TLS. */
-import { checkOptional, omitUndefined, warnUnknownOptions, wrongType } from '../checks.ts'
+import {
+  checkOptional,
+  copyOptions,
+  omitUndefined,
+  warnUnknownOptions,
+  wrongType,
+} from '../checks.ts'
 import { formatPlace, parseAddress, type Place } from './address.ts'
 
 /** An endpoint to listen on. Port 0 selects an ephemeral port, which `address()` reports. */
@@ -37,7 +43,7 @@ export function placesToListen(
   const given = [listen].flat()
   for (const place of given) checkPlace(place)
   const places = given.map((place) => ({
-    ...omitUndefined(place),
+    ...omitUndefined(copyOptions(place, LISTEN_OPTIONS)),
     secure: isSecure(place, security),
   }))
   if (places.length === 0) throw new RangeError('listen must contain at least one endpoint')

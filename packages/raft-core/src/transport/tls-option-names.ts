@@ -1,3 +1,4 @@
+import { copyOptions } from '../checks.ts'
 import { warnUnknownOptions } from '../warnings.ts'
 
 /** The options of Node's secure contexts, TLS servers and TLS sockets. */
@@ -9,6 +10,13 @@ const NODE_OPTIONS = `
   pauseOnConnect pfx privateKeyEngine privateKeyIdentifier pskCallback pskIdentityHint
   rejectUnauthorized requestCert requestOCSP secureContext secureOptions secureProtocol servername
   session sessionIdContext sessionTimeout sigalgs SNICallback ticketKeys timeout`
+  .trim()
+  .split(/\s+/)
+
+/** Includes inherited options. Without `ca`, for example, Node would trust the public authorities. */
+export function copyTlsOptions<Tls extends object>(tls: Tls, own: readonly string[] = []): Tls {
+  return copyOptions(tls, [...own, ...NODE_OPTIONS])
+}
 
 /**
  * Warns about names that neither Node nor the caller knows. Node would ignore them silently.
@@ -20,6 +28,6 @@ export function warnUnknownTlsOptions(
   tls: object,
   own: readonly string[] = [],
 ): void {
-  const known = [...own, ...NODE_OPTIONS.trim().split(/\s+/)]
+  const known = [...own, ...NODE_OPTIONS]
   warnUnknownOptions(name, tls as Record<string, unknown>, known)
 }

@@ -4,7 +4,7 @@ import { emitWarning } from '../warnings.ts'
 import { guardIdentityCheck } from './callbacks.ts'
 import { type Certificate, checkHostIdentity } from './host-identity.ts'
 import type { Security } from './places.ts'
-import { warnUnknownTlsOptions } from './tls-option-names.ts'
+import { copyTlsOptions, warnUnknownTlsOptions } from './tls-option-names.ts'
 
 type IdentityCheck = typeof checkHostIdentity
 
@@ -94,8 +94,12 @@ export function mergeTls<Tls extends KeyPair & Pick<PeerTls, 'whenCalling'>>(
 function overlay<Options extends KeyPair>(current: Options, renewal: Options): Options {
   // Node accepts both forms of a key pair together, and could then keep using the old certificate.
   const replaced = renewal.pfx ? ['key', 'cert'] : renewal.cert ? ['pfx'] : []
-  const kept = Object.entries(current).filter(([name]) => !replaced.includes(name))
-  return { ...Object.fromEntries(kept), ...omitUndefined(renewal) }
+  const kept = Object.entries(definedTls(current)).filter(([name]) => !replaced.includes(name))
+  return { ...Object.fromEntries(kept), ...definedTls(renewal) }
+}
+
+function definedTls<Tls extends object>(tls: Tls): Tls {
+  return omitUndefined(copyTlsOptions(tls, OWN_OPTIONS)) as Tls
 }
 
 /** OpenSSL's option. Node's servers have no session cache, so only tickets can resume a session. */
@@ -118,7 +122,7 @@ export function withoutResumption<Tls extends Pick<PeerTls, 'secureOptions'>>(tl
  */
 export function inboundTls<Tls extends PeerTls>(tls: Tls): Tls {
   return {
-    ...withoutResumption(omitUndefined(tls) as Tls),
+    ...withoutResumption(definedTls(tls)),
     // Node would disable mutual TLS for every value except `true`, including null and 'true'.
     requestCert: tls.requestCert !== false,
     rejectUnauthorized: tls.rejectUnauthorized !== false,
@@ -141,7 +145,7 @@ export type VerifyingTls<Tls extends PeerTls> = Tls & {
  * @internal
  */
 export function outboundTls<Tls extends PeerTls>(tls: Tls): VerifyingTls<Tls> {
-  const given = { ...omitUndefined(tls), ...omitUndefined(tls.whenCalling ?? {}) } as Tls
+  const given = { ...definedTls(tls), ...definedTls(tls.whenCalling ?? {}) }
   const check = (given.checkServerIdentity ?? checkHostIdentity) as IdentityCheck
   return {
     ...given,
@@ -165,7 +169,7 @@ export function checkCallerIdentity(
   host: string,
   certificate: Certificate,
 ): Error | undefined {
-  const { whenCalling = {}, ...own } = omitUndefined(tls)
+  const { whenCalling = {}, ...own } = definedTls(tls)
   const check = (options: PeerTls): Error | undefined => {
     const { servername, checkServerIdentity } = outboundTls(options)
     return (checkServerIdentity as IdentityCheck)(servername || host, certificate)

@@ -1,10 +1,11 @@
 import { loggedDiskSpace, startMember } from '@coracle/cluster'
 import type { AllowUndefined, Waiting } from '@coracle/raft-core'
+import { copyOptions } from '@coracle/raft-core/checks'
 import { warnUnknownCallOptions } from '@coracle/raft-core/internal'
 import { callsOf } from '../calls.ts'
 import { LocalState } from '../local/local-state.ts'
 import { type Machine, Versions } from '../machine.ts'
-import { type ReplicaOptions, resolveSettings } from '../options.ts'
+import { REPLICA_OPTIONS, type ReplicaOptions, resolveSettings } from '../options.ts'
 import { describeRelease } from '../state/release.ts'
 import type { RunningReplica } from './replica.ts'
 import { Runtime } from './runtime.ts'
@@ -30,7 +31,9 @@ export async function startReplica<State extends object, Own>(
 ): Promise<RunningReplica<State, Own>> {
   const versions = new Versions(machine)
   const newest = versions.get(versions.newest)
-  const { settings, cluster } = resolveSettings({ ...options } as ReplicaOptions)
+  const { settings, cluster } = resolveSettings(
+    copyOptions(options, REPLICA_OPTIONS) as ReplicaOptions,
+  )
   const local = new LocalState(versions, describeRelease(versions, settings), settings)
   const space = loggedDiskSpace(settings.log)
   const member = await startMember({

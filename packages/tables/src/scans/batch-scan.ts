@@ -3,7 +3,7 @@
  * checkpoint. The writes for each row therefore commit exactly once, even if the scan resumes after
  * a crash.
  */
-import { checkType, isFull } from '@coracle/etcd-client/carrier'
+import { checkType, copyOptions, isFull } from '@coracle/etcd-client/carrier'
 import { checkOptions } from '../base/checks.ts'
 import type { CallbackRunner, Handles } from '../callback-runner.ts'
 import { onlyDeletes } from '../commit/full-database.ts'
@@ -57,7 +57,8 @@ export function toScanSpec(
     (index === undefined || Object.hasOwn(definition.indexes, index))
   if (!isKnown || rest.length > 0)
     throw new TypeError(`${over} is not a table or an index of this database`)
-  checkOptions('options', options, ['prefix', 'from', 'to', 'name', 'once', 'signal'])
+  const names = ['prefix', 'from', 'to', 'name', 'once', 'signal']
+  checkOptions('options', options, names)
   checkType('body', visit, 'function')
   const { prefix, from, to, name, once } = options
   if (prefix === undefined && 'prefix' in options)
@@ -71,7 +72,7 @@ export function toScanSpec(
   if (name === '') throw new RangeError('name must not be empty')
   if (once !== undefined) checkType('once', once, 'boolean')
   const bounds = { ...(from !== undefined && { from }), ...(to !== undefined && { to }) }
-  return { table, index, options: { ...options }, bounds, visit }
+  return { table, index, options: copyOptions(options, names), bounds, visit }
 }
 
 export class BatchScan {

@@ -3,7 +3,7 @@
  * failure.
  */
 import { isDeepStrictEqual } from 'node:util'
-import { checkType, isFull, unlessAborted } from '@coracle/etcd-client/carrier'
+import { checkType, copyOptions, isFull, unlessAborted } from '@coracle/etcd-client/carrier'
 import { checkInteger, checkOptions } from '../base/checks.ts'
 import { formatError, isTablesError } from '../base/errors.ts'
 import type { CallbackRunner } from '../callback-runner.ts'
@@ -28,12 +28,13 @@ const MAX_WAITING_BYTES = 4 << 20
  * memory would block a server embedded in this process.
  */
 const LINES_PER_YIELD = 500
+const OPTIONS = ['convert', 'replace', 'fromLine', 'signal']
 
 export function checkImport(source: ImportSource, options: ImportOptions): void {
   const isObject = typeof source === 'object' && source !== null && !ArrayBuffer.isView(source)
   if (!isObject || !(Symbol.asyncIterator in source || Symbol.iterator in source))
     throw new TypeError('source must be a stream such as createReadStream(path), or [text]')
-  checkOptions('options', options, ['convert', 'replace', 'fromLine', 'signal'])
+  checkOptions('options', options, OPTIONS)
   const { convert = toEntry, replace = false, fromLine = 1 } = options
   checkType('convert', convert, 'function')
   checkType('replace', replace, 'boolean')
@@ -55,7 +56,7 @@ export class Import {
     this.#bulk = bulk
     this.#callbacks = callbacks
     this.#table = table
-    this.#options = { ...options }
+    this.#options = copyOptions(options, OPTIONS)
     this.#batchSize = new AdaptiveBatchSize(bulk.store)
     this.#schemaCheck = new SchemaCheck(bulk.store, table, { isExport: !options.convert })
   }

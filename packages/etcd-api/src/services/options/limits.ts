@@ -53,6 +53,9 @@ const DEFAULT_LIMITS: EtcdLimits = {
   electionTimeoutMs: 1_000,
 }
 
+/** @internal */
+export const LIMIT_NAMES: readonly string[] = Object.keys(DEFAULT_LIMITS)
+
 /** Minimum values for the limits. Limits that are not listed have a minimum of 1. */
 const MINIMUMS: Partial<EtcdLimits> = { quotaBackendBytes: 0, watchProgressIntervalMs: 100 }
 

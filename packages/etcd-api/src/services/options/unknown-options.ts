@@ -1,6 +1,6 @@
 import { warnUnknownCompactionOptions } from '@coracle/kv-state-machine/maintenance'
-import { warnUnknownOptions } from '@coracle/raft-core/checks'
-import { resolveLimits } from './limits.ts'
+import { copyOptions, warnUnknownOptions } from '@coracle/raft-core/checks'
+import { LIMIT_NAMES } from './limits.ts'
 import type { EtcdServicesOptions } from './options.ts'
 
 /** One list serves all entry points, because each passes its options on to the server and the services. */
@@ -11,6 +11,13 @@ const OPTIONS = `
   listenMetrics logRedaction logRedactionSecret maxConcurrentStreams member metrics metricsDetail node
   onHttp onRefused serverVersion servesAsLearner shutdownTimeoutMs slowRequests stateMachine
   statistics tickMs tls`
+  .trim()
+  .split(/\s+/)
+
+/** Includes inherited options, which a spread would drop. */
+export function copyServerOptions<Options extends object>(options: Options): Options {
+  return copyOptions(options, OPTIONS)
+}
 
 /** Warns about unknown names at every depth. `own` lists the options that only `caller` has. */
 export function warnUnknownServerOptions(
@@ -18,13 +25,13 @@ export function warnUnknownServerOptions(
   options: object,
   own: readonly string[] = [],
 ): void {
-  check(caller, options, [...own, ...OPTIONS.trim().split(/\s+/)])
+  check(caller, options, [...own, ...OPTIONS])
   const { auth, autoCompaction, cluster, limits, member }: Partial<EtcdServicesOptions> =
     Object(options)
   check('auth', auth, ['tokens', 'tokenTtlMs', 'bcryptCost', 'clientCertificates', 'environment'])
   check('auth.tokens', auth?.tokens, ['method', 'publicKey', 'privateKey', 'ttlMs'])
   check('cluster', cluster, ['id', 'findId', 'peerUrls', 'strictReconfigCheck', 'maxLearners'])
-  check('limits', limits, Object.keys(resolveLimits({})))
+  check('limits', limits, LIMIT_NAMES)
   check('member', member, ['id'])
   if (typeof autoCompaction?.mode === 'string') warnUnknownCompactionOptions(autoCompaction)
 }

@@ -11,6 +11,9 @@ import { unexpected } from '../../protocol/errors.ts'
 
 /** Estimated memory overhead per queued message. */
 const MESSAGE_BYTES = 256
+/** Each smaller message can keep a block of Node's buffer pool alive, so it is copied if the client is behind. */
+const MAX_POOLED_BYTES = 4 << 10
+const BEHIND_SHARE = 1 / 32
 
 export interface WatchQueueOptions {
   readonly maxBytes: number
@@ -60,7 +63,10 @@ export class WatchQueue {
     this.#bytes += bytes
     this.#events += events
     this.#options.counts.pending += events
-    this.#call.write(message, () => this.#sent(bytes, events))
+    const isBehind = this.#bytes > this.#options.maxBytes * BEHIND_SHARE
+    this.#call.write(isBehind && bytes < MAX_POOLED_BYTES ? withOwnBuffer(message) : message, () =>
+      this.#sent(bytes, events),
+    )
     if (this.#bytes >= this.#options.maxBytes) this.#pause()
   }
 
@@ -156,4 +162,8 @@ export class WatchQueue {
     this.#isPaused = false
     this.#options.resume()
   }
+}
+
+function withOwnBuffer(message: Encoded): Uint8Array {
+  return new Uint8Array(Buffer.concat([message].flat()))
 }

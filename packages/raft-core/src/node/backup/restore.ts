@@ -1,4 +1,4 @@
-import { checkOptional, isBytes, wrongType } from '../../checks.ts'
+import { checkOptional, copyOptions, isBytes, wrongType } from '../../checks.ts'
 import type { Storage } from '../../contracts/storage.ts'
 import { type Environment, systemEnvironment } from '../../environment.ts'
 import { RECOVERY_TERM_STEP } from '../../protocol/removal.ts'
@@ -70,7 +70,11 @@ export function restoreNode(
     const { firstCommands, environment = systemEnvironment() } = options
     const signal = options.signal ?? new AbortController().signal
     if (isForAllMembers(options))
-      return await restoreMember(storage, chunks, { ...options, environment, signal })
+      return await restoreMember(storage, chunks, {
+        ...copyOptions(options, OPTIONS),
+        environment,
+        signal,
+      })
     const peer = { id: idFrom('id', options.id), address: textFrom('address', options.address) }
     await checkEmpty(storage)
     await importBackup(storage, chunks, { peer, environment, firstCommands, signal })

@@ -1,4 +1,4 @@
-import { checkMethods, checkObject, checkOptional } from '../../checks.ts'
+import { checkMethods, checkObject, checkOptional, copyOptions } from '../../checks.ts'
 import { encodeMembership } from '../../codec/records.ts'
 import type { DurableStateMachine } from '../../contracts/durable-state-machine.ts'
 import type { StateMachine } from '../../contracts/state-machine.ts'
@@ -154,7 +154,9 @@ export async function recoverCluster(
   if (stateMachine) checkMethods('stateMachine', stateMachine, ['apply'])
   const found = await storage.load()
   checkOwner(found, id)
-  new RejectionRecord({ ...options, storage }).checkRecovery(found)
+  new RejectionRecord({ ...copyOptions(options, ['id', 'clearRejection']), storage }).checkRecovery(
+    found,
+  )
   const stored = withoutRejection(found)
   const { signal } = new AbortController()
   const state = stateMachine && (await openState(stateMachine, { id, stored, signal }))

@@ -1,0 +1,87 @@
+/** No call of the typed API may cost other members more than its effects need, or fail silently. */
+import { inherited } from '@coracle/tooling-test-support/options'
+import { describe, expect, test } from 'vitest'
+import { durableKvStateMachine, type KvTxn } from '../src/index.ts'
+import { startCluster } from './kv-cluster.ts'
+import { SlowFiles } from './on-disk.ts'
+
+describe('on disk', () => {
+  async function start() {
+    const disks: SlowFiles[] = []
+    const cluster = await startCluster({}, () => {
+      const files = new SlowFiles()
+      disks.push(files)
+      return durableKvStateMachine(files, { cacheBytes: 0, segmentBytes: 400 })
+    })
+    const { kv, node, leader } = cluster
+    for (let key = 0; key < 20; key++) await kv.put(`files/${key}`, 'x'.repeat(200))
+    for (const each of [node, leader.node]) await each.snapshot()
+    const diskOf = (id: string) => disks[['a', 'b', 'c'].indexOf(id)]!
+    return { ...cluster, own: diskOf(cluster.id), other: diskOf(leader.id) }
+  }
+  const txn: KvTxn = { success: [{ get: { prefix: 'files/' } }, { put: 'done', value: '' }] }
+
+  test("only the calling member reads the values of a transaction's get", async () => {
+    const { kv, own, other } = await start()
+    const before = [own.reads, other.reads]
+    expect((await kv.txn(txn)).results[0]).toHaveLength(20)
+    expect([own.reads > before[0]!, other.reads]).toEqual([true, before[1]])
+  })
+
+  test('if the results cannot be read, the error says that the transaction was applied', async () => {
+    const { kv, own, leader } = await start()
+    own.delay = () => Promise.reject(new Error('a read failed'))
+    await expect(kv.txn(txn)).rejects.toMatchObject({
+      code: 'OUTCOME_UNKNOWN',
+      message: expect.stringContaining('the success branch of the transaction was applied'),
+    })
+    expect(await leader.kv.get('done')).not.toBeNull()
+  })
+})
+
+test('a page at an earlier revision does not count the range', async () => {
+  const { kv, stateMachine } = await startCluster()
+  for (const key of 'abcd') await kv.put(key, '')
+  const request = { key: Buffer.from('a'), rangeEnd: Buffer.from('z'), limit: 1, revision: 4 }
+  expect(stateMachine.range(request)).toMatchObject({ count: 3, more: true })
+  expect(stateMachine.range({ ...request, skipsCount: true })).toMatchObject({
+    count: 2,
+    more: true,
+  })
+  expect(await kv.range({ from: 'a' }, { limit: 2, revision: 4 })).toMatchObject({ more: true })
+  expect(await kv.range({ from: 'a' }, { limit: 3, revision: 4 })).toMatchObject({ more: false })
+})
+
+describe('inherited properties', () => {
+  test("count in a transaction's comparisons", async () => {
+    const { kv } = await startCluster()
+    await kv.put('lock', 'first')
+    const txn = { compare: [{ key: 'lock', version: 0 }], success: [{ put: 'lock', value: '' }] }
+    expect(await kv.txn(inherited(txn))).toMatchObject({ succeeded: false })
+  })
+
+  test("count in a mirror's keys", async () => {
+    const { kv } = await startCluster()
+    for (const key of 'abc') await kv.put(key, '')
+    await using mirror = await kv.mirror(inherited({ from: 'a', to: 'c' }))
+    expect([...mirror.pairs.keys()]).toEqual(['a', 'b'])
+  })
+})
+
+test.each([
+  ['TimeoutError', false, 1],
+  ['TimeoutError', true, 0],
+  ['AbortError', false, 0],
+])(
+  'a mirror that ends with a %s (observed: %s) warns %d times',
+  async (name, isObserved, count) => {
+    const warnings: string[] = []
+    const { kv } = await startCluster({ onWarning: (message) => warnings.push(message) })
+    const end = new AbortController()
+    const mirror = await kv.mirror('key', { signal: end.signal })
+    if (isObserved) mirror.ended.throwIfAborted()
+    end.abort(new DOMException('over', name))
+    await mirror.close()
+    expect(warnings.filter((each) => each.includes('a mirror has stopped'))).toHaveLength(count)
+  },
+)
