@@ -75,7 +75,8 @@ function noteLatency(raft: RaftState, round: Round, endMs: number): void {
   const { backlog } = raft
   const riseMs = round.to - round.from <= MIN_ENTRIES ? LATENCY_RISE * targetMs(raft) : 0
   const maxMs = (backlog.latencyMs ?? Infinity) + riseMs
-  backlog.latencyMs = Math.min(endMs - round.startMs - round.applyMs, maxMs)
+  // After an election, a call of `apply` may have begun before the round.
+  backlog.latencyMs = Math.min(Math.max(0, endMs - round.startMs - round.applyMs), maxMs)
 }
 
 /** The number of entries that the node applies in the target time. */

@@ -96,10 +96,14 @@ function isFollowerFull(raft: RaftState, share: number): boolean {
  * Whether the leader has yet to commit an entry that is not a command, such as its first entry or a membership
  * change. It may need this follower for that, which must then accept all earlier commands too.
  */
-function isRequired({ backlog }: RaftState, { entries, commitIndex }: AppendEntries): boolean {
+function isRequired(
+  { backlog }: RaftState,
+  { term, entries, commitIndex }: AppendEntries,
+): boolean {
   const { index = 0 } = entries.findLast(({ type }) => type !== 'command') ?? {}
-  backlog.requiredIndex = Math.max(backlog.requiredIndex, index)
-  return commitIndex < backlog.requiredIndex
+  if (term > backlog.required.term || index > backlog.required.index)
+    backlog.required = { term, index }
+  return commitIndex < backlog.required.index
 }
 
 /**

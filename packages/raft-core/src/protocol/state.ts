@@ -2,7 +2,7 @@ import type { Stored } from '../contracts/storage.ts'
 import type { HeartbeatReply } from '../messages.ts'
 import { DEFAULT_PRIORITY, type ProtocolOptions } from '../options.ts'
 import type { Role, Trace } from '../trace.ts'
-import type { ClusterId, LogIndex, Membership, NodeId, Term } from '../types.ts'
+import type { ClusterId, LogIndex, Membership, NodeId, Position, Term } from '../types.ts'
 import { Log } from './log.ts'
 import { MembershipHistory, NO_MEMBERSHIP } from './membership.ts'
 import { createPendingEffects, type PendingEffects } from './pending-effects.ts'
@@ -152,7 +152,7 @@ export interface Backlog {
   /** The number of unapplied entries that are due to loading a snapshot. */
   excused: number
   /** The leader's latest entry that a backlog must not hold up. */
-  requiredIndex: LogIndex
+  required: Position
   /** Ticks since the node last held back a command. */
   ticksSinceLimit: number
 }
@@ -307,7 +307,7 @@ export function createState(init: RaftInit): RaftState {
       isCongested: false,
       fullSinceMs: null,
       excused: 0,
-      requiredIndex: 0,
+      required: { term: 0, index: 0 },
       ticksSinceLimit: Infinity,
     },
     slowWrites: 0,

@@ -1,5 +1,6 @@
 import { describe, expect, test } from 'vitest'
 import type { Command } from '../../src/contracts/state-machine.ts'
+import type { AppendEntries } from '../../src/messages.ts'
 import type { StartNodeOptions } from '../../src/node/node.ts'
 import { entryBytes } from '../../src/protocol/entry-window.ts'
 import type { NodeId } from '../../src/types.ts'
@@ -103,6 +104,19 @@ describe('if the quorum needs a full follower that lacks commands', () => {
     expect(statusOf(world, 'b').commitIndex).toBe(lastIndex)
   })
 
+  test('an entry that a later leader has replaced is no longer required', async () => {
+    await using world = await start()
+    const { term } = statusOf(world, 'a')
+    const entries = [{ index: 1_000, term, type: 'no-op', data: new Uint8Array(0) }] as const
+    const last = world.sent.findLast(({ type, to }) => type === 'append-entries' && to === 'c')
+    await world.deliver({ ...(last as AppendEntries), prevLog: { index: 999, term }, entries })
+    await world.elect('b')
+    await world.tick(5)
+    const { lastIndex } = statusOf(world, 'c')
+    await writeSingly(world, 'b', 5)
+    expect(statusOf(world, 'c').lastIndex).toBe(lastIndex)
+  })
+
   test('a membership change commits', async () => {
     await using world = await start()
     world.isolate('b')
@@ -133,6 +147,23 @@ test('a follower accepts eight times as much during a restore, and needs no seco
   )
   await world.tick(10)
   expect([machine.state.length, world.streams.length]).toEqual([42, 1])
+})
+
+test('a call of apply that spans an election does not count as a delay of later writes', async () => {
+  await using world = await World.of(IDS)
+  world.tickMs = 100
+  block(world.at('b'))
+  await writeSingly(world, 'a', 1)
+  await world.tick(200)
+  await world.elect('b')
+  world.at('b').machine.applies.open()
+  await world.settle()
+  const { node } = world.at('b')
+  for (let round = 0; round < 3; round++) await writeSingly(world, 'b', 1)
+  const outcomes = Array.from({ length: 1_000 }, () => watchOutcome(node.propose(COMMAND)))
+  await world.settle()
+  expect(countOf(outcomes, 'done')).toBe(1_000)
+  expect(world.sent.filter(({ type }) => type === 'append-entries').length).toBeLessThan(60)
 })
 
 test.each([3, 4, 6])('a round trip of %d of ten ticks does not limit the writes', async (ticks) => {
