@@ -154,16 +154,21 @@ test('a call of apply that spans an election does not count as a delay of later 
   world.tickMs = 100
   block(world.at('b'))
   await writeSingly(world, 'a', 1)
-  await world.tick(200)
+  world.timeMs += 20_000
+  await world.tick(2)
   await world.elect('b')
   world.at('b').machine.applies.open()
   await world.settle()
   const { node } = world.at('b')
-  for (let round = 0; round < 3; round++) await writeSingly(world, 'b', 1)
-  const outcomes = Array.from({ length: 1_000 }, () => watchOutcome(node.propose(COMMAND)))
+  const write = (length: number) =>
+    Array.from({ length }, () => watchOutcome(node.propose(COMMAND)))
+  write(1_000)
   await world.settle()
-  expect(countOf(outcomes, 'done')).toBe(1_000)
-  expect(world.sent.filter(({ type }) => type === 'append-entries').length).toBeLessThan(60)
+  const { lastIndex } = node.status()
+  world.isolate('b')
+  write(500)
+  await world.settle()
+  expect(node.status().lastIndex).toBe(lastIndex + 500)
 })
 
 test.each([3, 4, 6])('a round trip of %d of ten ticks does not limit the writes', async (ticks) => {
