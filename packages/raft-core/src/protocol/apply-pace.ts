@@ -32,7 +32,8 @@ export function noteApplied(raft: RaftState, timing: ApplyTiming | undefined): v
   const { round } = backlog
   if (round === null) return
   if (timing !== undefined) {
-    round.applyMs += timing.applyMs
+    // After an election, a call of `apply` may have begun before the round.
+    round.applyMs = Math.min(round.applyMs + timing.applyMs, timing.endMs - round.startMs)
     if (raft.appliedIndex < Math.min(round.to, raft.log.lastIndex)) return
     backlog.lastRoundMs = timing.endMs - round.startMs
     noteLatency(raft, round, timing.endMs)
@@ -75,8 +76,7 @@ function noteLatency(raft: RaftState, round: Round, endMs: number): void {
   const { backlog } = raft
   const riseMs = round.to - round.from <= MIN_ENTRIES ? LATENCY_RISE * targetMs(raft) : 0
   const maxMs = (backlog.latencyMs ?? Infinity) + riseMs
-  // After an election, a call of `apply` may have begun before the round.
-  backlog.latencyMs = Math.min(Math.max(0, endMs - round.startMs - round.applyMs), maxMs)
+  backlog.latencyMs = Math.min(endMs - round.startMs - round.applyMs, maxMs)
 }
 
 /** The number of entries that the node applies in the target time. */
