@@ -28,3 +28,11 @@ test('an embedded server uses inherited options', async () => {
   const success = ['a', 'b'].map((put) => ({ put, value: '' }))
   await expect(server.client.txn({ success })).rejects.toThrow('too many operations')
 })
+
+test('a backup uses an inherited key file', async () => {
+  const location = await newDirectory()
+  const backup = Object.assign(inherited({ keyFile: `${location}/missing` }), {
+    to: await newDirectory(),
+  })
+  await expect(startEmbedded({ location, backup, ...QUIET })).rejects.toThrow('missing')
+})

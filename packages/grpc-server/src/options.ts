@@ -3,9 +3,9 @@ import type { X509Certificate } from 'node:crypto'
 import type { Socket } from 'node:net'
 import type { TlsOptions, TLSSocket } from 'node:tls'
 import { types } from 'node:util'
-import { warnUnknownOptions } from '@coracle/raft-core/checks'
+import { copyOptions, warnUnknownOptions } from '@coracle/raft-core/checks'
 import { capDelay } from '@coracle/raft-core/internal'
-import { warnUnknownTlsOptions } from '@coracle/raft-core/transport'
+import { copyTlsOptions, warnUnknownTlsOptions } from '@coracle/raft-core/transport'
 import { checkFunction, checkStatus } from './grpc/arguments.ts'
 import type { Handler } from './grpc/call.ts'
 import type { Status } from './grpc/status.ts'
@@ -172,19 +172,7 @@ export function checkOptions(options: GrpcServerOptions): void {
   if (options.ready !== undefined && !types.isPromise(options.ready))
     throw new TypeError('ready must be a promise')
   if (options.deadlineStatus !== undefined) checkStatus('deadlineStatus', options.deadlineStatus)
-  warnUnknownOptions('grpcServer', options, [
-    'services',
-    'listen',
-    'tls',
-    'admit',
-    'checkClient',
-    'onRefused',
-    'onHttp1',
-    'onHttp2',
-    'deadlineStatus',
-    'ready',
-    'limits',
-  ])
+  warnUnknownOptions('grpcServer', options, OPTIONS)
   warnUnknownOptions('limits', options.limits ?? {}, Object.keys(DEFAULTS) as (keyof GrpcLimits)[])
   // A server without addresses does not use `tls`, and often shares it with another server.
   if (options.tls && options.listen?.length) warnUnknownTlsOptions('tls', options.tls)
@@ -210,4 +198,26 @@ export function resolveLimits(limits: Partial<GrpcLimits> = {}): GrpcLimits {
     resolved[name] = name === 'handshakeTimeoutMs' ? capDelay(value) : value
   }
   return resolved as unknown as GrpcLimits
+}
+
+const OPTIONS = [
+  'services',
+  'listen',
+  'tls',
+  'admit',
+  'checkClient',
+  'onRefused',
+  'onHttp1',
+  'onHttp2',
+  'deadlineStatus',
+  'ready',
+  'limits',
+] as const
+
+/** Includes inherited options, without which a server might not request client certificates. */
+export function copyServerOptions(options: GrpcServerOptions): GrpcServerOptions {
+  return {
+    ...copyOptions(options, OPTIONS),
+    ...(options.tls && { tls: copyTlsOptions(options.tls) }),
+  }
 }

@@ -9,7 +9,12 @@ import { routesOf } from './grpc/routes.ts'
 import { Connection, type ConnectionContext } from './connection/connection.ts'
 import { detectProtocol } from './http2/preface.ts'
 import { type Listener, listen } from './listener.ts'
-import { checkOptions, type GrpcServerOptions, resolveLimits } from './options.ts'
+import {
+  checkOptions,
+  copyServerOptions,
+  type GrpcServerOptions,
+  resolveLimits,
+} from './options.ts'
 import { WaitingConnections } from './waiting-connections.ts'
 
 export interface GrpcServer extends AsyncDisposable {
@@ -66,7 +71,7 @@ class Server implements GrpcServer {
 
   constructor(options: GrpcServerOptions) {
     const limits = resolveLimits(options.limits)
-    this.#options = { ...options }
+    this.#options = copyServerOptions(options)
     this.#context = {
       routes: routesOf(options.services),
       onHttp2: options.onHttp2,

@@ -1,10 +1,10 @@
 import { once } from 'node:events'
 import tls from 'node:tls'
 import { certify } from '@coracle/tooling-test-support/certificates'
-import { withUndefined } from '@coracle/tooling-test-support/options'
+import { inherited, withUndefined } from '@coracle/tooling-test-support/options'
 import { expect, onTestFinished, test } from 'vitest'
 import { grpcServer } from '../src/index.ts'
-import { resolveLimits } from '../src/options.ts'
+import { copyServerOptions, resolveLimits } from '../src/options.ts'
 
 test('an undefined limit has its default', () => {
   expect(resolveLimits(withUndefined())).toStrictEqual(resolveLimits())
@@ -34,4 +34,9 @@ test('setSecureContext keeps the options that are undefined', async () => {
   const port = Number(server.addresses[0]!.split(':')[1])
   const socket = tls.connect({ host: '127.0.0.1', port, ca: identity.cert, maxVersion: 'TLSv1.2' })
   await expect(once(socket, 'secureConnect')).rejects.toThrow(/protocol version|disconnected/)
+})
+
+test('a server keeps inherited options, also for TLS', () => {
+  const options = { services: [], listen: [], tls: inherited({ requestCert: true }) }
+  expect({ ...copyServerOptions(inherited(options)).tls }).toEqual({ requestCert: true })
 })

@@ -1,6 +1,6 @@
 /** Database and per-call options. */
 import type { Condition } from '@coracle/etcd-client'
-import { checkType } from '@coracle/etcd-client/carrier'
+import { checkType, copyOptions } from '@coracle/etcd-client/carrier'
 import { checkInteger, checkLimit, checkName, checkOptions } from './base/checks.ts'
 import { MIN_SIZES } from './commit/limits.ts'
 import type { Settings } from './commit/store.ts'
@@ -129,7 +129,14 @@ export function resolveOptions(options: DatabaseOptions): Settings {
   for (const name of ['maxTxnOps', 'maxRequestBytes'] as const)
     if (limits[name] !== undefined) checkInteger(`limits.${name}`, limits[name], MIN_SIZES[name])
   checkType('onError', onError, 'function')
-  return { prefix, strict, timeoutMs, idempotencyTtl, limits: { ...limits }, onError }
+  return {
+    prefix,
+    strict,
+    timeoutMs,
+    idempotencyTtl,
+    limits: copyOptions(limits, ['maxTxnOps', 'maxRequestBytes']),
+    onError,
+  }
 }
 
 function checkDefinitions(tables: Definitions): void {

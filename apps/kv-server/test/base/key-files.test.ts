@@ -5,7 +5,7 @@ import { createPrivateKey, X509Certificate } from 'node:crypto'
 import { readFileSync } from 'node:fs'
 import { setImmediate } from 'node:timers/promises'
 import { AsnConvert } from '@peculiar/asn1-schema'
-import { Certificate } from '@peculiar/asn1-x509'
+import { Certificate, CertificateList } from '@peculiar/asn1-x509'
 import { afterAll, beforeAll, describe, expect, test } from 'vitest'
 import { readAuthorities, readPair, readRevoked } from '../../src/base/certificates/files.ts'
 import { extractEntries } from '../../src/base/certificates/revoked-entries.ts'
@@ -95,6 +95,19 @@ test('reads a long revocation list without blocking the event loop', async () =>
   const [list] = await readRevoked(authority.write('long.crl', der))
   const revokes = ({ cert }: Files) => list?.revokes(new X509Certificate(cert))
   expect([lost, kept].map(revokes)).toEqual([true, false])
+})
+
+test('a list without a next update revokes its certificates', async () => {
+  const der = derOf(readFileSync(authority.revoke('list.pem', [files]), 'utf8'))
+  const parsed = AsnConvert.parse(der, CertificateList)
+  delete parsed.tbsCertList.nextUpdate
+  const [list] = await readRevoked(authority.write('open.pem', toPem('X509 CRL', parsed)))
+  expect([list?.nextUpdate, list?.revokes(new X509Certificate(files.cert))]).toEqual([null, true])
+})
+
+test('rejects two lists in one block, instead of ignoring the second', async () => {
+  const der = derOf(readFileSync(authority.revoke('list.pem', [files]), 'utf8'))
+  await expect(extractEntries(Buffer.concat([der, der]), () => {})).rejects.toThrow('another list')
 })
 
 test('reads an empty revocation list, and rejects a certificate as one', async () => {

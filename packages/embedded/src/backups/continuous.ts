@@ -2,7 +2,19 @@
 import { type BackupOptions, prepareBackup, type RunningBackup } from '@coracle/backup'
 import type { ClusterOptions } from '@coracle/cluster'
 import type { EmbeddedServer } from '@coracle/etcd-api'
-import { checkObject, checkString } from '@coracle/raft-core/checks'
+import { checkObject, checkString, copyOptions } from '@coracle/raft-core/checks'
+
+const OPTIONS = [
+  'to',
+  'keepMs',
+  'intervalMs',
+  'fullIntervalMs',
+  'verifyIntervalMs',
+  'keyFile',
+  'scratch',
+  'env',
+  'user',
+]
 
 type Server = Pick<EmbeddedServer, 'connect'>
 
@@ -21,7 +33,7 @@ export async function prepareBackupAgent(
   { location, log }: Pick<ClusterOptions, 'log'> & { readonly location: string },
 ): Promise<(server: Server) => Pick<RunningBackup, 'close'>> {
   checkObject('backup', backup)
-  const { user, scratch = location, ...options } = backup
+  const { user, scratch = location, ...options } = copyOptions(backup, OPTIONS)
   if (user !== undefined) {
     checkString('backup.user.name', user?.name)
     checkString('backup.user.password', user.password)

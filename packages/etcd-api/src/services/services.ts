@@ -42,7 +42,7 @@ import { serverMetrics } from './metrics/server-metrics.ts'
 import { workMetrics } from './metrics/work-metrics.ts'
 import { migrationService } from './migration/migration-service.ts'
 import { type EtcdServicesOptions, resolveOptions } from './options/options.ts'
-import { warnUnknownServerOptions } from './options/unknown-options.ts'
+import { copyServerOptions, warnUnknownServerOptions } from './options/unknown-options.ts'
 import { watchService } from './watch/watch-service.ts'
 import type { WatchSession } from './watch/watch-session.ts'
 
@@ -91,7 +91,7 @@ export interface MemberServices extends EtcdServices, Closable {
 }
 
 export function memberServices(options: EtcdServicesOptions): MemberServices {
-  const resolved = resolveOptions(options)
+  const resolved = resolveOptions(copyServerOptions(options))
   const metrics = options.metrics ?? etcdMetrics(options)
   const { registry } = metrics
   const counted = rpcMetrics(registry)

@@ -65,6 +65,7 @@ class RangeMirror implements Mirror {
   readonly pairs = new Map<string, Pair>()
   revision = 0
   readonly #end = new AbortController()
+  declare readonly ended: AbortSignal
   /** Whether the program has looked at `ended`. */
   #isObserved = false
   readonly #caller: Caller
@@ -74,14 +75,15 @@ class RangeMirror implements Mirror {
   #following = Promise.resolve()
 
   constructor(caller: Caller, keys: Keys, { onChange = () => {} }: MirrorOptions) {
+    const get = (): AbortSignal => {
+      this.#isObserved = true
+      return this.#end.signal
+    }
+    // An own property, so that `{ ...mirror }` includes it.
+    Object.defineProperty(this, 'ended', { get, enumerable: true })
     this.#caller = caller
     this.#keys = keys
     this.#onChange = callback('onChange', onChange)
-  }
-
-  get ended(): AbortSignal {
-    this.#isObserved = true
-    return this.#end.signal
   }
 
   async start(options: MirrorOptions): Promise<void> {

@@ -29,7 +29,7 @@ export {
 } from './options.ts'
 export { applyPartialChains } from './partial-chains.ts'
 export { listenError, type Listening, placeToCall, type Security } from './places.ts'
-export { warnUnknownTlsOptions } from './tls-option-names.ts'
+export { copyTlsOptions, warnUnknownTlsOptions } from './tls-option-names.ts'
 export {
   authorizeCaller,
   checkCallerIdentity,

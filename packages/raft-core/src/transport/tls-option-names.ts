@@ -13,7 +13,11 @@ const NODE_OPTIONS = `
   .trim()
   .split(/\s+/)
 
-/** Includes inherited options. Without `ca`, for example, Node would trust the public authorities. */
+/**
+ * Includes inherited options. Without `ca`, for example, Node would trust the public authorities.
+ *
+ * @internal
+ */
 export function copyTlsOptions<Tls extends object>(tls: Tls, own: readonly string[] = []): Tls {
   return copyOptions(tls, [...own, ...NODE_OPTIONS])
 }

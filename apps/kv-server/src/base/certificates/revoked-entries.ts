@@ -1,12 +1,14 @@
 /**
  * Reads the entries of a revocation list (RFC 5280, section 5.1). The ASN.1 library would build objects for
- * every field in one step, which blocks the event loop for seconds if the list is long.
+ * every field in one step, which blocks the event loop for seconds if the list is long. It also misses the
+ * entries of a list without `nextUpdate`.
  */
 import { setImmediate } from 'node:timers/promises'
 
 const [INTEGER, SEQUENCE, UTC_TIME, GENERALIZED_TIME] = [0x02, 0x30, 0x17, 0x18]
-/** A length byte from this value on is followed by the length. By itself, it means an indefinite length. */
+/** Added to the number of bytes in a long length. */
 const LONG_FORM = 0x80
+export const INDEFINITE_LENGTH: number = LONG_FORM
 const ENTRIES_PER_TURN = 5_000
 /** Each entry needs about 60 bytes of memory. */
 const MAX_ENTRIES = 1_000_000
@@ -24,8 +26,9 @@ export async function extractEntries(
   add: (serial: Uint8Array) => void,
 ): Promise<Uint8Array> {
   // DER has no indefinite lengths, but the library accepts them.
-  if (der[1] === LONG_FORM) return der
+  if (der[1] === INDEFINITE_LENGTH) return der
   const [list] = elementsIn(der)
+  if (der[list?.encoded.length ?? 0] === SEQUENCE) throw new RangeError('another list follows it')
   const [signed, ...signature] = elementsOf(list)
   const fields = [...elementsOf(signed)]
   // The entries follow the date of this update, or of the next one.
@@ -57,7 +60,8 @@ function* elementsIn(bytes: Uint8Array): Generator<Element> {
         ? first
         : bytes.subarray(at + 2, start).reduce((sum, byte) => sum * 0x100 + byte, 0)
     const end = start + length
-    if (first === LONG_FORM || end > bytes.length) throw new RangeError('a length is invalid')
+    if (first === INDEFINITE_LENGTH || end > bytes.length)
+      throw new RangeError('a length is invalid')
     yield { tag, content: bytes.subarray(start, end), encoded: bytes.subarray(at, end) }
     at = end
   }
