@@ -11,6 +11,20 @@ import type { Handler } from './grpc/call.ts'
 import type { Status } from './grpc/status.ts'
 import type { HttpHandler } from './stream/http-exchange.ts'
 
+const OPTIONS = [
+  'services',
+  'listen',
+  'tls',
+  'admit',
+  'checkClient',
+  'onRefused',
+  'onHttp1',
+  'onHttp2',
+  'deadlineStatus',
+  'ready',
+  'limits',
+] as const
+
 export interface GrpcServerOptions {
   /** Method handlers, keyed by path: `/package.Service/Method`. */
   readonly services: Readonly<Record<string, Handler>>
@@ -199,20 +213,6 @@ export function resolveLimits(limits: Partial<GrpcLimits> = {}): GrpcLimits {
   }
   return resolved as unknown as GrpcLimits
 }
-
-const OPTIONS = [
-  'services',
-  'listen',
-  'tls',
-  'admit',
-  'checkClient',
-  'onRefused',
-  'onHttp1',
-  'onHttp2',
-  'deadlineStatus',
-  'ready',
-  'limits',
-] as const
 
 /** Includes inherited options, without which a server might not request client certificates. */
 export function copyServerOptions(options: GrpcServerOptions): GrpcServerOptions {

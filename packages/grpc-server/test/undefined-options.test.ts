@@ -37,6 +37,6 @@ test('setSecureContext keeps the options that are undefined', async () => {
 })
 
 test('a server keeps inherited options, also for TLS', () => {
-  const options = { services: [], listen: [], tls: inherited({ requestCert: true }) }
+  const options = { services: {}, listen: [], tls: inherited({ requestCert: true }) }
   expect({ ...copyServerOptions(inherited(options)).tls }).toEqual({ requestCert: true })
 })
