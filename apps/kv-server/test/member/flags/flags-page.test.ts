@@ -125,7 +125,7 @@ URL to \`https\` and restart it.
 Certificates, keys, CAs and revocation lists are checked for changes every second and reloaded for new connections. If
 the new files are invalid or mismatched, the member logs a warning and keeps the previous ones.
 
-A revocation file may contain several PEM lists. They apply to a caller's certificate and its CAs. Serial numbers of up to
+A revocation file may contain several PEM lists, each of up to a million entries. They apply to a caller's certificate and its CAs. Serial numbers of up to
 48 bits must be on their issuer's list; etcd ignores issuers. Expired lists stay in use, with a warning.
 
 See [Certificates](certificates.md) for the validation rules.
