@@ -140,9 +140,13 @@ export async function startEmbedded(
   const location = resolveLocation(options.location)
   const clock = systemEnvironment()
   const deadline = clock.now() + (options.lockTimeoutMs ?? 0)
-  for (let attempt = copyOptions(options, OPTIONS); ; attempt = { ...attempt, lockTimeoutMs: 0 }) {
+  for (let retry = {}; ; retry = { lockTimeoutMs: 0 }) {
     try {
-      return await start({ ...attempt, location } as EmbeddedOptions)
+      return await start({
+        ...copyOptions(options, OPTIONS),
+        ...retry,
+        location,
+      } as EmbeddedOptions)
     } catch (error) {
       // `startMember` only waits for the log lock. An exiting process releases the store lock
       // slightly later, so retry.
