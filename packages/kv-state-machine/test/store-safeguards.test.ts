@@ -2,6 +2,7 @@
 import { inherited } from '@coracle/tooling-test-support/options'
 import { describe, expect, test } from 'vitest'
 import { durableKvStateMachine, type KvTxn } from '../src/index.ts'
+import { toRange } from '../src/store/requests.ts'
 import { startCluster } from './kv-cluster.ts'
 import { SlowFiles } from './on-disk.ts'
 
@@ -44,7 +45,7 @@ test('a page at an earlier revision does not count the range', async () => {
   for (const key of 'abcd') await kv.put(key, '')
   const request = { key: Buffer.from('a'), rangeEnd: Buffer.from('z'), limit: 1, revision: 4 }
   expect(stateMachine.range(request)).toMatchObject({ count: 3, more: true })
-  expect(stateMachine.range({ ...request, skipsCount: true })).toMatchObject({
+  expect(stateMachine.range(toRange({ from: 'a' }, { limit: 1, revision: 4 }))).toMatchObject({
     count: 2,
     more: true,
   })

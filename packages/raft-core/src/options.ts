@@ -89,12 +89,6 @@ export interface ProtocolOptions {
    */
   readonly maxUnappliedBytes?: number
   /**
-   * See {@link NodeOptions.requestTimeoutTicks}. Without it, the number of unapplied entries is not limited.
-   *
-   * @internal
-   */
-  readonly requestTimeoutTicks?: number
-  /**
    * The size of the in-memory cache of recent log entries, in bytes. Cached entries can be
    * replicated and applied without reading from storage. Entries are evicted only once they are
    * committed and durable. Default 16 MiB.

@@ -7,7 +7,7 @@ import { isBacklogged, type RaftState, type Round } from './state.ts'
 
 const TARGET_TIMEOUTS = 1 / 3
 const MIN_ENTRIES = 32
-/** How much a round with no more entries can raise the latency, as a share of the target. */
+/** How much a round with at most `MIN_ENTRIES` can raise the latency, as a share of the target. */
 const LATENCY_RISE = 1 / 16
 
 /** When a batch of entries was applied, and how long the state machine took. */

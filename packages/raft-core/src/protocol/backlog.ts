@@ -16,7 +16,7 @@ import { electionMs, type RaftState } from './state.ts'
 /** A follower's limit is this much higher than a leader's, which it must not reach if it is just as fast. */
 const MAX_LAG = 5 / 3
 /** The size limit for a follower that has loaded a snapshot, as a multiple of the usual one. */
-const MAX_EXCUSED = 8
+const RESTORE_LIMIT_FACTOR = 8
 /** The leader's own proposals leave part of each limit to those that its followers forward. */
 const OWN_SHARE = 3 / 4
 /**
@@ -79,17 +79,17 @@ export function ignoresAppend(raft: RaftState, message: AppendEntries): boolean 
 
 /**
  * Only committed entries count, because the follower can apply them without the leader's help. Those that arrive
- * while it loads a snapshot are excused until it has caught up. The leader may not keep them for long, and would
+ * while it loads a snapshot are exempt until it has caught up. The leader may not keep them for long, and would
  * have to send one snapshot after another.
  */
 function isFollowerFull(raft: RaftState, share: number): boolean {
   const { log, appliedIndex, commitIndex, backlog } = raft
   const unapplied = commitIndex - appliedIndex
   const isLoading = appliedIndex < log.compacted.index
-  backlog.excused = isLoading ? unapplied : Math.min(backlog.excused, unapplied)
-  if (backlog.excused > 0 && isLogFull(raft, MAX_EXCUSED)) return true
-  if (isLogFull(raft, share, appliedIndex + backlog.excused)) return true
-  return unapplied - backlog.excused > share * MAX_LAG * entryLimit(raft)
+  backlog.restoreAllowance = isLoading ? unapplied : Math.min(backlog.restoreAllowance, unapplied)
+  if (backlog.restoreAllowance > 0 && isLogFull(raft, RESTORE_LIMIT_FACTOR)) return true
+  if (isLogFull(raft, share, appliedIndex + backlog.restoreAllowance)) return true
+  return unapplied - backlog.restoreAllowance > share * MAX_LAG * entryLimit(raft)
 }
 
 /**

@@ -161,7 +161,7 @@ export function recoverLostMessage(raft: RaftState, peer: Progress): void {
 }
 
 /**
- * Sends the latest uncommitted entry that is not a command out of turn. A full follower then accepts the
+ * Sends the latest uncommitted entry that is not a command, out of order. A full follower then accepts the
  * commands before it (see backlog.ts).
  */
 function announceRequired(raft: RaftState, peer: Progress): void {

@@ -14,7 +14,8 @@ import type { Progress } from './progress.ts'
  */
 export interface RaftState {
   readonly id: NodeId
-  options: ProtocolOptions
+  /** Without a node's request timeout, the number of unapplied entries is not limited. */
+  options: ProtocolOptions & { readonly requestTimeoutTicks?: number }
   readonly random: () => number
   readonly trace: Trace | null
 
@@ -149,9 +150,9 @@ export interface Backlog {
   isCongested: boolean
   /** When the follower began to ignore commands, or null if it accepts them. */
   fullSinceMs: number | null
-  /** The number of unapplied entries that are due to loading a snapshot. */
-  excused: number
-  /** The leader's latest entry that a backlog must not hold up. */
+  /** The number of unapplied entries that accumulated while a snapshot was loading. */
+  restoreAllowance: number
+  /** The leader's latest entry that a backlog must not block. */
   required: Position
   /** Ticks since the node last held back a command. */
   ticksSinceLimit: number
@@ -306,7 +307,7 @@ export function createState(init: RaftInit): RaftState {
       latencyMs: null,
       isCongested: false,
       fullSinceMs: null,
-      excused: 0,
+      restoreAllowance: 0,
       required: { term: 0, index: 0 },
       ticksSinceLimit: Infinity,
     },

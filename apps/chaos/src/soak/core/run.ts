@@ -58,7 +58,7 @@ export async function soakCore(options: CoreOptions): Promise<void> {
   await Promise.race([runOverload(first, second, options), failure])
 }
 
-/** The follower and the leader take turns at having too many writers. */
+/** Overloads the follower, and then the leader. */
 async function runOverload(leader: Member, follower: Member, options: CoreOptions): Promise<void> {
   for (const member of [leader, follower])
     await member.run({ type: 'slow', commandMs: OVERLOAD_COMMAND_MS })
