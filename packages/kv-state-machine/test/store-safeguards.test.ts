@@ -1,7 +1,7 @@
 /** No call of the typed API may cost other members more than its effects need, or fail silently. */
 import { inherited } from '@coracle/tooling-test-support/options'
 import { describe, expect, test } from 'vitest'
-import { durableKvStateMachine, type KvTxn } from '../src/index.ts'
+import { durableKvStateMachine, encodeCommand, type KvTxn } from '../src/index.ts'
 import { toRange } from '../src/store/requests.ts'
 import { startCluster } from './kv-cluster.ts'
 import { SlowFiles } from './on-disk.ts'
@@ -15,7 +15,7 @@ describe('on disk', () => {
       return durableKvStateMachine(files, { cacheBytes: 0, segmentBytes: 400 })
     })
     const { kv, node, leader } = cluster
-    for (let key = 0; key < 20; key++) await kv.put(`files/${key}`, 'x'.repeat(200))
+    for (let key = 0; key < 20; key++) await kv.put(`files/${key}`, 'x'.repeat(1_000))
     for (const each of [node, leader.node]) await each.snapshot()
     const diskOf = (id: string) => disks[['a', 'b', 'c'].indexOf(id)]!
     return { ...cluster, own: diskOf(cluster.id), other: diskOf(leader.id) }
@@ -27,6 +27,27 @@ describe('on disk', () => {
     const before = [own.reads, other.reads]
     expect((await kv.txn(txn)).results[0]).toHaveLength(20)
     expect([own.reads > before[0]!, other.reads]).toEqual([true, before[1]])
+  })
+
+  test('the other members read at most 16 KiB for the small gets of each transaction', async () => {
+    const { kv, leader, other } = await start()
+    const readsFor = async (count: number): Promise<number> => {
+      const before = other.reads
+      const success = Array.from({ length: count }, (_, key) => ({ get: `files/${key}` }))
+      const { results } = await kv.txn({ success })
+      expect(results.map(([pair]) => pair?.keyText)).toEqual(success.map(({ get }) => get))
+      await leader.node.read()
+      return other.reads - before
+    }
+    expect([await readsFor(10), await readsFor(10), await readsFor(19)]).toEqual([10, 10, 16])
+  })
+
+  test("a program's own command gets its previous values at once, however large", async () => {
+    const { node } = await start()
+    const request = { key: Buffer.from('files/'), rangeEnd: Buffer.from('files0'), prevKv: true }
+    const { result } = await node.propose(encodeCommand({ type: 'delete-range', request }))
+    expect(result).not.toHaveProperty('deferred')
+    expect(result).toHaveProperty('prevKvs.length', 20)
   })
 
   test('if the results cannot be read, the error says that the transaction was applied', async () => {
