@@ -3,6 +3,7 @@
  * options beyond the transport contract, so they are not part of raft-core's conformance suite.
  */
 export { testDuplicates } from './duplicates.ts'
+export { testHostNames } from './host-names.ts'
 export { testIpv6 } from './ipv6.ts'
 export {
   beat,

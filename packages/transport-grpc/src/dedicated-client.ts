@@ -3,11 +3,24 @@
  * connection with unsent data. It has no option for its sockets either, but it passes each resolved
  * address to `net.connect`. So a resolver adds an abort signal to the addresses.
  */
-import { formatAddress, type Place } from '@coracle/raft-core/transport'
-import { type ChannelCredentials, type ChannelOptions, Client, experimental } from '@grpc/grpc-js'
+import { formatAddress, lookUpHost, type Place } from '@coracle/raft-core/transport'
+import {
+  type ChannelCredentials,
+  type ChannelOptions,
+  Client,
+  experimental,
+  Metadata,
+  status,
+} from '@grpc/grpc-js'
 
-const SCHEME_PREFIX = 'coracle-'
-const SIGNAL_OPTION = 'coracle.signal'
+/** Differs from the schemes of earlier releases, which may be loaded in the same process. */
+const SCHEME = 'coracle-peer'
+const TARGET_OPTION = 'coracle.target'
+
+interface Target {
+  readonly place: Place
+  readonly signal: AbortSignal
+}
 
 /** A client that shares no connection, and destroys its sockets when it is closed. */
 export class DedicatedClient extends Client {
@@ -15,12 +28,11 @@ export class DedicatedClient extends Client {
 
   constructor(place: Place, credentials: ChannelCredentials, options: ChannelOptions) {
     const closed = new AbortController()
-    const target =
-      'path' in place ? `unix:${place.path}` : `dns:${formatAddress(place.host, place.port)}`
-    super(SCHEME_PREFIX + target, credentials, {
+    const authority = 'path' in place ? 'localhost' : formatAddress(place.host, place.port)
+    super(`${SCHEME}:${authority}`, credentials, {
       ...options,
       'grpc.use_local_subchannel_pool': 1,
-      [SIGNAL_OPTION]: closed.signal,
+      [TARGET_OPTION]: { place, signal: closed.signal } satisfies Target,
     })
     this.#closed = closed
   }
@@ -32,45 +44,47 @@ export class DedicatedClient extends Client {
   }
 }
 
-/** Wraps the built-in resolver of the same scheme without the prefix. */
-class AbortingResolver implements experimental.Resolver {
-  readonly #inner: experimental.Resolver
+/** Resolves only once, because each connection attempt has its own client. */
+class PeerResolver implements experimental.Resolver {
+  readonly #target: Target
+  #listener: experimental.ResolverListener | null
+  #hasStarted = false
 
-  constructor(
-    target: experimental.GrpcUri,
-    listener: experimental.ResolverListener,
-    options: ChannelOptions,
-  ) {
-    const signal = options[SIGNAL_OPTION] as AbortSignal
-    const addSignal: experimental.ResolverListener = (endpoints, ...rest) => {
-      if (!endpoints.ok) return listener(endpoints, ...rest)
-      const value = endpoints.value.map(({ addresses }) => ({
-        addresses: addresses.map((address) => withSignal(address, signal)),
-      }))
-      return listener({ ok: true, value }, ...rest)
-    }
-    const scheme = innerScheme(target)
-    this.#inner = experimental.createResolver({ ...target, scheme }, addSignal, options)
+  constructor(_: unknown, listener: experimental.ResolverListener, options: ChannelOptions) {
+    this.#target = options[TARGET_OPTION] as Target
+    this.#listener = listener
   }
 
-  static getDefaultAuthority(target: experimental.GrpcUri): string {
-    return innerScheme(target) === 'unix' ? 'localhost' : target.path
+  static getDefaultAuthority({ path }: experimental.GrpcUri): string {
+    return path
   }
 
   updateResolution(): void {
-    this.#inner.updateResolution()
+    if (this.#hasStarted) return
+    this.#hasStarted = true
+    void resolve(this.#target).then((result) => this.#listener?.(result, {}, null, ''))
   }
 
   destroy(): void {
-    this.#inner.destroy()
+    this.#listener = null
   }
 }
 
-for (const scheme of ['dns', 'unix'])
-  experimental.registerResolver(SCHEME_PREFIX + scheme, AbortingResolver)
+experimental.registerResolver(SCHEME, PeerResolver)
 
-function innerScheme({ scheme = '' }: experimental.GrpcUri): string {
-  return scheme.slice(SCHEME_PREFIX.length)
+type Resolution = Parameters<experimental.ResolverListener>[0]
+
+async function resolve({ place, signal }: Target): Promise<Resolution> {
+  try {
+    const addresses =
+      'path' in place
+        ? [{ path: place.path }]
+        : (await lookUpHost(place.host)).map(({ address }) => ({ host: address, port: place.port }))
+    return { ok: true, value: addresses.map((each) => ({ addresses: [withSignal(each, signal)] })) }
+  } catch (error) {
+    const details = (error as Error).message
+    return { ok: false, error: { code: status.UNAVAILABLE, details, metadata: new Metadata() } }
+  }
 }
 
 function withSignal(

@@ -99,6 +99,5 @@ function channelOptions(options: Resolved): ChannelOptions {
     // Disable retries, which would resend messages, and HTTP proxies from the environment.
     'grpc.enable_retries': 0,
     'grpc.enable_http_proxy': 0,
-    'grpc.service_config_disable_resolution': 1,
   }
 }

@@ -3,6 +3,7 @@ import type { NodeId } from '@coracle/raft-core'
 import {
   handshakeError,
   outboundTls,
+  peerSocketOptions,
   placeToCall,
   withServerName,
 } from '@coracle/raft-core/transport'
@@ -64,8 +65,9 @@ export async function callSelf(
 function openSocket(options: Resolved, address: string): Socket {
   const { secure, ...where } = placeToCall(address, options)
   const tls = secure ? options.tls : null
-  if (tls === null) return connectPlain(where)
-  return connectSecure({ ...withServerName(outboundTls(tls), where), ...where })
+  const socketOptions = { ...peerSocketOptions(options.handshakeTimeoutMs), ...where }
+  if (tls === null) return connectPlain(socketOptions)
+  return connectSecure({ ...withServerName(outboundTls(tls), where), ...socketOptions })
 }
 
 function handshake(connection: Connection, options: Resolved, call: Call): Promise<Welcome> {

@@ -1,5 +1,6 @@
 import {
   testDuplicates,
+  testHostNames,
   testIpv6,
   testProxies,
   testTls,
@@ -11,6 +12,7 @@ import { resolveOptions } from '../src/options.ts'
 import { startNode } from './nodes.ts'
 
 testDuplicates(tcpTransport)
+testHostNames(startNode)
 testIpv6(startNode)
 testProxies(startNode, 'destroy')
 testTls(startNode, false)

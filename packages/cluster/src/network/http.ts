@@ -11,7 +11,7 @@ import {
 } from 'node:http'
 import { request as secureRequest } from 'node:https'
 import type { Socket } from 'node:net'
-import { outboundTls, withServerName } from '@coracle/raft-core/transport'
+import { outboundTls, peerSocketOptions, withServerName } from '@coracle/raft-core/transport'
 import type { TlsMaterial } from '@coracle/transport-tcp'
 import type { Endpoint } from './network.ts'
 
@@ -74,7 +74,8 @@ export class HttpClient {
     body: string,
   ): Promise<string> {
     const tls = this.#tls
-    const options = { ...to, method: 'POST', path: PATH, agent: false, timeout: this.#timeoutMs }
+    const socket = { ...peerSocketOptions(this.#timeoutMs), ...to, timeout: this.#timeoutMs }
+    const options = { ...socket, method: 'POST', path: PATH, agent: false }
     const request =
       tls === undefined
         ? plainRequest(options)

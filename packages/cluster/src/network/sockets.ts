@@ -1,8 +1,12 @@
 /** Socket-based network with one authenticated port per member. */
-import { lookup } from 'node:dns/promises'
 import { isIP } from 'node:net'
 import { describeEvent, type Transport } from '@coracle/raft-core'
-import { formatAddress, type NetworkTransport, parseAddress } from '@coracle/raft-core/transport'
+import {
+  formatAddress,
+  lookUpHost,
+  type NetworkTransport,
+  parseAddress,
+} from '@coracle/raft-core/transport'
 import { tcpTransport, type TcpTransportOptions, type TlsMaterial } from '@coracle/transport-tcp'
 import type { Log } from '@coracle/raft-core/log'
 import { HttpClient, serveRequests } from './http.ts'
@@ -97,7 +101,7 @@ class Names {
   async resolve(name: string): Promise<readonly string[]> {
     const { host, port } = parseHostAndPort(name)
     if (isIP(host) !== 0) return [name]
-    const found = await lookup(host, { all: true })
+    const found = await lookUpHost(host)
     const addresses = found.map(({ address }) => formatAddress(address, port))
     this.#addresses.set(name, addresses)
     return addresses

@@ -1,6 +1,12 @@
 /** Opens an HTTP/2 session. */
 import { type ClientHttp2Session, connect } from 'node:http2'
-import { connect as connectTcp, isIP, type LookupFunction, type Socket } from 'node:net'
+import {
+  connect as connectTcp,
+  getDefaultAutoSelectFamilyAttemptTimeout,
+  isIP,
+  type LookupFunction,
+  type Socket,
+} from 'node:net'
 import { connect as connectTls } from 'node:tls'
 import { onAbort } from '../call/abort.ts'
 import { after, systemEnvironment } from '../call/environment.ts'
@@ -37,6 +43,11 @@ const TCP_KEEPALIVE_MS = 30_000
  * closes a connection too, but only after five seconds or more.
  */
 const MAX_REJECTION_MS = 4_000
+/**
+ * Node.js abandons each address of a host but the last after 250 ms, which is less than some round trips.
+ * The time for one address is also limited to a sixth of the timeout, because a name may list five members.
+ */
+const ATTEMPT_MS = 1_000
 /** A gRPC message of length 0. */
 const EMPTY_MESSAGE = new Uint8Array(5)
 
@@ -70,14 +81,14 @@ export async function dial(
       socket.on('error', reject).once('close', closed)
       session.once('remoteSettings', resolve).on('error', reject).once('close', closed)
       if (settings.allowStartingMember) promptHandshake(session, endpoint)
-      releases.push(
-        after(
-          systemEnvironment,
-          connectTimeoutMs,
-          fail(`no response within ${connectTimeoutMs} ms`),
-        ),
-        onAbort(signal, fail('the client is closed')),
-      )
+      const startTimer = (): void => {
+        const timeOut = fail(`no response within ${connectTimeoutMs} ms`)
+        if (!socket.destroyed) releases.push(after(systemEnvironment, connectTimeoutMs, timeOut))
+      }
+      // A lookup cannot be cancelled, so a timeout would only queue another one behind it.
+      if (hostNameOf(endpoint) === null) startTimer()
+      else socket.once('lookup', startTimer)
+      releases.push(onAbort(signal, fail('the client is closed')))
     })
     signal.throwIfAborted()
     session.setLocalWindowSize(SESSION_WINDOW_BYTES)
@@ -112,14 +123,21 @@ function promptHandshake(session: ClientHttp2Session, { authority }: Endpoint): 
   request.resume().end(EMPTY_MESSAGE)
 }
 
-function openSocket(
-  { address, isSecure }: Endpoint,
-  { lookup }: Route,
-  { tls }: NetworkSettings,
-): Socket {
-  if (!isSecure) return connectTcp({ ...address, lookup })
-  const name = 'host' in address && isIP(address.host) === 0 ? { servername: address.host } : {}
-  return connectTls({ ...name, ...tls(), ...address, lookup, ALPNProtocols: ['h2'] })
+function openSocket(endpoint: Endpoint, { lookup }: Route, settings: NetworkSettings): Socket {
+  const autoSelectFamilyAttemptTimeout = Math.max(
+    getDefaultAutoSelectFamilyAttemptTimeout(),
+    Math.floor(Math.min(ATTEMPT_MS, settings.connectTimeoutMs / 6)),
+  )
+  const options = { ...endpoint.address, lookup, autoSelectFamilyAttemptTimeout }
+  if (!endpoint.isSecure) return connectTcp(options)
+  const servername = hostNameOf(endpoint)
+  const name = servername === null ? {} : { servername }
+  return connectTls({ ...name, ...settings.tls(), ...options, ALPNProtocols: ['h2'] })
+}
+
+/** Returns null for an IP address or a Unix socket. */
+function hostNameOf({ address }: Endpoint): string | null {
+  return 'host' in address && isIP(address.host) === 0 ? address.host : null
 }
 
 /** Formats a socket error as one line. A host with several addresses has an error for each. */

@@ -19,6 +19,7 @@ export { handshakeError, tlsFailure } from './connection-warnings.ts'
 export { type PeerReports, Reconnector } from './reconnector.ts'
 export type { TransportEvent } from '../trace.ts'
 export { withServerName } from './host-identity.ts'
+export { type HostAddress, lookUpHost } from './host-lookups.ts'
 export type { NetworkTransport } from './network-transport.ts'
 export {
   NETWORK_OPTIONS,
@@ -29,6 +30,7 @@ export {
 } from './options.ts'
 export { applyPartialChains } from './partial-chains.ts'
 export { listenError, type Listening, placeToCall, type Security } from './places.ts'
+export { peerSocketOptions, type PeerSocketOptions } from './socket-options.ts'
 export { copyTlsOptions, warnUnknownTlsOptions } from './tls-option-names.ts'
 export {
   authorizeCaller,

@@ -1,5 +1,6 @@
 /** DNS lookups for discovery, and URL comparison by resolved address. */
-import { lookup, Resolver } from 'node:dns/promises'
+import { Resolver } from 'node:dns/promises'
+import { lookUpHost } from '@coracle/raft-core/transport'
 
 /** An SRV record target (RFC 2782). */
 export interface Service {
@@ -35,8 +36,7 @@ export function systemDns(resolver: Pick<Resolver, 'resolveSrv'> = new Resolver(
         throw error
       }
     },
-    lookUpAddresses: async (host) =>
-      (await lookup(host, { all: true })).map(({ address }) => address),
+    lookUpAddresses: async (host) => (await lookUpHost(host)).map(({ address }) => address),
   }
 }
 

@@ -5,7 +5,7 @@ import { isIP } from 'node:net'
 import type { ConnectionOptions } from 'node:tls'
 import type { ForwardedAnswer, ForwardedCall } from '@coracle/etcd-api'
 import type { StoredSnapshot } from '@coracle/raft-core'
-import { parseAddress } from '@coracle/raft-core/transport'
+import { parseAddress, peerSocketOptions } from '@coracle/raft-core/transport'
 import { explain } from '../../base/log/explain.ts'
 import { readBody } from '../../base/read-body.ts'
 import { splitPeerUrls } from './addresses.ts'
@@ -222,8 +222,9 @@ function send(
   if (secure === true && tls === null)
     return Promise.reject(new Error(`${base} requires TLS, but this member has no certificate`))
   const request = secure === true ? httpsRequest : httpRequest
-  const to = 'path' in endpoint ? { socketPath: endpoint.path } : endpoint
   const { timeoutMs, connectTimeoutMs = timeoutMs, handshakeTimeoutMs } = times
+  const socketOptions = peerSocketOptions(handshakeTimeoutMs ?? connectTimeoutMs)
+  const to = 'path' in endpoint ? { socketPath: endpoint.path } : { ...socketOptions, ...endpoint }
   return new Promise((resolve, reject) => {
     const headers = {
       ...(clusterId !== undefined && { [CLUSTER_HEADER]: clusterId }),

@@ -1,8 +1,9 @@
 /** Certificate authorization: name allowlists, and SAN verification against the source address. */
 import type { X509Certificate } from 'node:crypto'
-import { lookup, reverse } from 'node:dns/promises'
+import { reverse } from 'node:dns/promises'
 import { isIP } from 'node:net'
 import { findCommonName } from '@coracle/grpc-server'
+import { lookUpHost } from '@coracle/raft-core/transport'
 import type { TlsConfig } from '../config/tls.ts'
 
 /** DNS lookups. */
@@ -14,8 +15,7 @@ export interface Resolver {
 }
 
 export const systemResolver: Resolver = {
-  lookUpAddresses: async (name) =>
-    (await lookup(name, { all: true })).map(({ address }) => address),
+  lookUpAddresses: async (name) => (await lookUpHost(name)).map(({ address }) => address),
   lookUpNames: (address) => reverse(address),
 }
 
@@ -54,9 +54,16 @@ export async function checkSourceAddress(
   const from = address.replace(/^::ffff:(?=\d+\.)/, '')
   if (names.length === 0 && !hasAddresses) return null
   if (hasAddresses && certificate.checkIP(from) !== undefined) return null
-  const matches = await Promise.all(names.map((name) => resolvesTo(name, from, resolver)))
-  if (matches.includes(true)) return null
+  // The first match decides, because the lookup of another member's name may hang.
+  if (await isAnyTrue(names.map((name) => resolvesTo(name, from, resolver)))) return null
   return `the certificate is not valid for ${from} but for ${certificate.subjectAltName}; behind a proxy, set --peer-skip-client-san-verification`
+}
+
+function isAnyTrue(checks: readonly Promise<boolean>[]): Promise<boolean> {
+  return new Promise((resolve) => {
+    const settled = checks.map(async (check) => (await check) && resolve(true))
+    void Promise.all(settled).then(() => resolve(false))
+  })
 }
 
 async function resolvesTo(name: string, address: string, resolver: Resolver): Promise<boolean> {

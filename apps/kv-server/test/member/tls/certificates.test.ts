@@ -105,6 +105,14 @@ describe('certificate name checks', () => {
     expect(await rejection(['*.b.example'], '10.0.0.8')).toBeNull()
     expect(await rejection(['*.example'], '10.0.0.8')).not.toBeNull()
   })
+
+  test("accepts a match while the lookup of another member's name hangs", async () => {
+    const lookUp = async (name: string): Promise<string[]> =>
+      name === 'a.example' ? ['10.0.0.9'] : await new Promise(() => {})
+    const resolver = { lookUpAddresses: lookUp, lookUpNames: lookUp }
+    const certificate = issue(['dead.example', 'a.example'])
+    expect(await checkSourceAddress(certificate, '10.0.0.9', resolver)).toBeNull()
+  })
 })
 
 describe('certificate validation errors', () => {

@@ -1,0 +1,152 @@
+/**
+ * Resolves the host names of peers with the system's resolver. Node.js runs only two lookups at a time
+ * in a process, and cannot cancel one. Connection attempts therefore share one lookup per name, which
+ * may outlast them.
+ */
+import { builtinModule } from '../builtin.ts'
+import { type Environment, runAfter, systemEnvironment } from '../environment.ts'
+
+/** A lookup that takes longer is slow, and callers use the previous addresses in the meantime. */
+const SLOW_MS = 500
+/** A slow name keeps its place in line for this long after a request. It exceeds a reconnect interval. */
+const WAITING_MS = 10_000
+const MAX_NAMES = 1_024
+
+/** @internal */
+export interface HostAddress {
+  readonly address: string
+  readonly family: number
+}
+
+/** Queries the resolver. Rejects with the code `ENOTFOUND` if the name does not exist. */
+export type Resolve = (name: string) => Promise<readonly HostAddress[]>
+
+interface Lookup {
+  readonly finished: Promise<void>
+  readonly finishedOrSlow: Promise<void>
+}
+
+interface Host {
+  addresses: readonly HostAddress[] | null
+  /** Why there are no addresses. */
+  error: unknown
+  running: Lookup | null
+  /** Whether the running lookup is slow, or else whether the last one was. */
+  isSlow: boolean
+  requestedMs: number
+  finishedMs: number
+}
+
+type Clock = Pick<Environment, 'now' | 'every' | 'after'>
+
+export class HostLookups {
+  readonly #resolve: Resolve
+  readonly #clock: Clock
+  /** Ordered by the time of the last request. */
+  readonly #hosts = new Map<string, Host>()
+
+  constructor(resolve: Resolve, clock: Clock) {
+    this.#resolve = resolve
+    this.#clock = clock
+  }
+
+  /** Returns the current addresses, or the last known ones if the resolver is slow or fails. */
+  async find(name: string): Promise<readonly HostAddress[]> {
+    const host = this.#request(name)
+    if (host.running === null && this.#mayStart(host)) host.running = this.#start(name, host)
+    await (host.addresses === null ? host.running?.finished : host.running?.finishedOrSlow)
+    if (host.addresses === null) throw host.error
+    return host.addresses
+  }
+
+  #request(name: string): Host {
+    const host = this.#hosts.get(name) ?? unknownHost()
+    this.#hosts.delete(name)
+    if (this.#hosts.size >= MAX_NAMES) this.#forgetOldest(name)
+    this.#hosts.set(name, host)
+    host.requestedMs = this.#clock.now()
+    return host
+  }
+
+  #forgetOldest(newName: string): void {
+    for (const [name, { running }] of this.#hosts)
+      if (running === null) return void this.#hosts.delete(name)
+    throw new Error(`cannot look up ${newName}, because ${MAX_NAMES} other lookups are running`)
+  }
+
+  /**
+   * Slow names take turns, which leaves one of Node's two slots to the application and to the other
+   * names. They are not queued, because a queued lookup would delay the exit of the process.
+   */
+  #mayStart(host: Host): boolean {
+    if (!host.isSlow) return true
+    const goesFirst = (other: Host): boolean =>
+      other.running !== null ||
+      (other.finishedMs < host.finishedMs && host.requestedMs - other.requestedMs < WAITING_MS)
+    return ![...this.#hosts.values()].some((other) => other.isSlow && goesFirst(other))
+  }
+
+  #start(name: string, host: Host): Lookup {
+    const finished = this.#update(name, host)
+    const finishedOrSlow = new Promise<void>((resolve) => {
+      const cancel = runAfter(this.#clock, SLOW_MS, () => {
+        host.isSlow = true
+        resolve()
+      })
+      void finished.then(cancel).then(resolve)
+    })
+    return { finished, finishedOrSlow }
+  }
+
+  async #update(name: string, host: Host): Promise<void> {
+    const startedMs = this.#clock.now()
+    await this.#resolve(name).then(
+      (addresses) => (host.addresses = addresses),
+      (error: { readonly code?: unknown }) => {
+        host.error = error
+        // The addresses of a deleted name may belong to another machine by now.
+        if (error.code === 'ENOTFOUND') host.addresses = null
+      },
+    )
+    host.running = null
+    host.finishedMs = this.#clock.now()
+    host.isSlow = host.finishedMs - startedMs >= SLOW_MS
+  }
+}
+
+function unknownHost(): Host {
+  return {
+    addresses: null,
+    error: null,
+    running: null,
+    isSlow: false,
+    requestedMs: 0,
+    finishedMs: 0,
+  }
+}
+
+interface NodeDns {
+  lookup(
+    name: string,
+    options: { readonly all: true },
+    done: (error: Error | null, addresses: readonly HostAddress[]) => void,
+  ): void
+}
+
+const resolveWithSystem: Resolve = (name) =>
+  new Promise((resolve, reject) => {
+    const dns = builtinModule('node:dns') as NodeDns
+    dns.lookup(name, { all: true }, (error, found) => (error ? reject(error) : resolve(found)))
+  })
+
+let processLookups: HostLookups | undefined
+
+/**
+ * Returns the IP addresses of a peer's host. All callers in the process share the lookups.
+ *
+ * @internal
+ */
+export function lookUpHost(name: string): Promise<readonly HostAddress[]> {
+  processLookups ??= new HostLookups(resolveWithSystem, systemEnvironment())
+  return processLookups.find(name)
+}

@@ -1,0 +1,45 @@
+import { builtinModule } from '../builtin.ts'
+import { type HostAddress, lookUpHost } from './host-lookups.ts'
+
+/**
+ * Node.js abandons each address of a host but the last after 250 ms. If the last one has no route, as
+ * is common with IPv6, a peer with a longer round trip would be unreachable.
+ */
+const ATTEMPT_MS = 1_000
+
+interface NodeNet {
+  getDefaultAutoSelectFamilyAttemptTimeout(): number
+}
+
+/** @internal */
+export interface PeerSocketOptions {
+  readonly autoSelectFamilyAttemptTimeout: number
+  lookup(
+    name: string,
+    options: { readonly all?: boolean | undefined },
+    done: (error: Error | null, found: string | HostAddress[], family?: number) => void,
+  ): void
+}
+
+/**
+ * Returns the options of `net.connect` for a connection to a peer that must be open within `timeoutMs`.
+ *
+ * @internal
+ */
+export function peerSocketOptions(timeoutMs: number): PeerSocketOptions {
+  const net = builtinModule('node:net') as NodeNet
+  return {
+    autoSelectFamilyAttemptTimeout: Math.max(
+      net.getDefaultAutoSelectFamilyAttemptTimeout(),
+      Math.min(ATTEMPT_MS, Math.floor(timeoutMs / 3)),
+    ),
+    lookup(name, { all }, done) {
+      const respond = (found: readonly HostAddress[]): void => {
+        const [first] = found
+        if (all === true || first === undefined) done(null, [...found])
+        else done(null, first.address, first.family)
+      }
+      lookUpHost(name).then(respond, (error: Error) => done(error, []))
+    },
+  }
+}
