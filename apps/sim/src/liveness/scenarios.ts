@@ -86,6 +86,38 @@ export const SCENARIOS: Readonly<Record<string, Scenario>> = {
     verify: checkReplaced,
   },
 
+  /** As when every process has a busy thread pool. An election would not help. */
+  'all disks are slow': {
+    plan: { ...LIGHT_LOAD, roundTripMs: 20 },
+    gracePeriod: 0,
+    inject: slowDownAllDisks,
+  },
+
+  'disk of the leader hangs while the other disks are briefly slow': {
+    plan: { ...LIGHT_LOAD, victim: 'leader' },
+    gracePeriod: 25,
+    inject(deployment) {
+      slowDownAllDisks(deployment)
+      hangDisk(deployment)
+      deployment.world.clock.after(8 * ELECTION_MS, () => {
+        for (const { disk } of deployment.healthy) disk.beforeWrite = null
+      })
+    },
+    verify: checkReplaced,
+  },
+
+  'disk hangs as soon as its member leads': {
+    plan: { ...LIGHT_LOAD, victim: 'follower' },
+    async inject(deployment) {
+      const { victim } = deployment
+      victim.disk.beforeWrite = async () => {
+        if (victim.node?.status().role === 'leader') await never()
+      }
+      await deployment.atLeader((node) => node.transferLeadership(victim.id))
+    },
+    verify: checkReplaced,
+  },
+
   'state machine of the leader hangs': {
     plan: { victim: 'leader', load: 'light' },
     inject({ victim }) {
@@ -300,6 +332,11 @@ function hangDisk({ victim }: Deployment): void {
 
 function slowDownDisk({ world, victim }: Deployment): void {
   victim.disk.beforeWrite = () => world.sleepTimeouts(1.3)
+}
+
+function slowDownAllDisks({ world, victim, healthy }: Deployment): void {
+  for (const { disk } of [victim, ...healthy])
+    disk.beforeWrite = () => world.sleepTimeouts(1.4 + world.random.next() / 5)
 }
 
 function receiveSnapshot(deployment: Deployment, beforeChunk: () => Promise<void>): Promise<void> {

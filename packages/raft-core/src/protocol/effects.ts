@@ -118,6 +118,7 @@ function takeWrite(raft: RaftState): AppendBatch {
   }
   effects.writing = {
     ticks: 0,
+    replaceableTicks: 0,
     term: raft.term,
     votedFor: raft.votedFor,
     lastIndex: log.lastIndex,

@@ -30,6 +30,8 @@ export interface PendingEffects {
 interface Writing {
   /** Ticks since the write started. */
   ticks: number
+  /** Those ticks in which this node led, and another voter could have taken over (see stalled-leader.ts). */
+  replaceableTicks: number
   readonly term: Term
   readonly votedFor: NodeId | null
   /**

@@ -1,5 +1,6 @@
+import { isRecentlyActive } from './check-quorum.ts'
 import { broadcastHeartbeat } from './heartbeat.ts'
-import { isFollowing } from './progress.ts'
+import { isFollowing, type Progress } from './progress.ts'
 import { isOnlyVoter, quorumValue } from './quorum.ts'
 import { becomeFollower } from './roles.ts'
 import {
@@ -9,6 +10,7 @@ import {
   isApplyStalled,
   isDiskStalled,
   membership,
+  progressOf,
   type RaftState,
 } from './state.ts'
 import { rankSuccessors, startTransfer } from './transfer.ts'
@@ -83,16 +85,44 @@ export function ticksUntilHealthy({ slowWrites, ticksSinceWrite, options }: Raft
 /**
  * Transfers leadership to the most suitable voter if the leader's disk is stalled. If the
  * transfer has not succeeded after another election timeout, the leader steps down to allow an
- * election. Does nothing in a single-voter cluster.
+ * election. Only the time in which another voter could do better counts, because a shared cause, such
+ * as a busy thread pool, would otherwise lead to one election after another.
  */
 export function tickStalledDisk(raft: RaftState): void {
   const { writing } = raft.effects
   const { electionTicks } = raft.options
-  if (writing === null || isOnlyVoter(membership(raft), raft.id)) return
-  if (writing.ticks === electionTicks) {
+  // A follower reports a slow write only after an election timeout, so the transfer may have started.
+  if (raft.transfer !== null && progressOf(raft, raft.transfer.to)?.isHealthy !== true)
+    cancelForcedTransfer(raft)
+  if (writing === null || !isReplaceable(raft)) return
+  writing.replaceableTicks += 1
+  if (writing.replaceableTicks === electionTicks) {
     raft.trace?.({ type: 'leader-stalled', node: raft.id, term: raft.term, why: 'disk' })
-    if (raft.transfer === null) startTransfer(raft, null, { isForced: true })
-  } else if (writing.ticks >= 2 * electionTicks) becomeFollower(raft, raft.term, null)
+    const successor = rankSuccessors(raft).find((peer) => isKnownHealthy(raft, peer))
+    if (raft.transfer === null && successor) startTransfer(raft, successor.id, { isForced: true })
+  } else if (writing.replaceableTicks >= 2 * electionTicks) becomeFollower(raft, raft.term, null)
+}
+
+/** Whether another voter is healthy, or a majority has not replied and could therefore be. */
+function isReplaceable(raft: RaftState): boolean {
+  if (rankSuccessors(raft).some((peer) => isKnownHealthy(raft, peer))) return true
+  const isUnknown = (peer: Progress | null): boolean =>
+    peer !== null && !isRecentlyActive(raft, peer)
+  return quorumValue(membership(raft), (id) => (isUnknown(progressOf(raft, id)) ? 1 : 0)) > 0
+}
+
+function isKnownHealthy(raft: RaftState, peer: Progress): boolean {
+  return peer.isHealthy && isRecentlyActive(raft, peer)
+}
+
+/** Whether the node keeps its leadership despite slow writes, because no other voter would do better. */
+export function isSlowButIrreplaceable(raft: RaftState): boolean {
+  if (raft.role !== 'leader' || !(isDiskStalled(raft) || raft.slowWrites > 1)) return false
+  return !isOnlyVoter(membership(raft), raft.id) && !isReplaceable(raft)
+}
+
+function cancelForcedTransfer(raft: RaftState): void {
+  if (raft.transfer?.isForced === true && !raft.transfer.timeoutNowSent) raft.transfer = null
 }
 
 /**
@@ -105,8 +135,7 @@ export function tickStalledDisk(raft: RaftState): void {
 export function noteWriteDone(raft: RaftState): void {
   raft.slowWrites = isDiskStalled(raft) ? raft.slowWrites + 1 : 0
   raft.ticksSinceWrite = 0
-  if (raft.slowWrites > 1) return
-  if (raft.transfer?.isForced === true && !raft.transfer.timeoutNowSent) raft.transfer = null
+  if (raft.slowWrites <= 1) cancelForcedTransfer(raft)
 }
 
 /** Counts how many ticks committed entries have waited for the state machine. */

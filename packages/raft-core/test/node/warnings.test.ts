@@ -78,6 +78,21 @@ test.each([
   }
 })
 
+test('a leader whose followers are as slow as itself stays, and warns once', async () => {
+  await using world = await World.of(['a', 'b', 'c'], SLOW_TICKS)
+  const gates = ['a', 'b', 'c'].map((id) => world.at(id).storage.appends)
+  for (let round = 0; round < 4; round++) {
+    for (const gate of gates) gate.isShut = true
+    await write(world)
+    await world.tick(15)
+    for (const gate of gates) gate.open()
+    await world.settle()
+  }
+  expect(world.at('a').node.status().role).toBe('leader')
+  expect(world.at('a').warnings).toEqual(once(/no other voter is healthy.*disks.*thread pool/))
+  expect(world.at('b').warnings).toEqual([])
+})
+
 test('a long time without a leader is reported once', async () => {
   await using world = await World.of(['a', 'b', 'c'], SLOW_TICKS)
   world.isolate('c')

@@ -127,6 +127,67 @@ describe('a leader with a stalled disk (etcd#15247)', () => {
     expect(a.raft.role).toBe('leader')
   })
 
+  describe('whose followers report slow writes', () => {
+    /** Runs ticks in which the given followers reply, and returns the recipients of TimeoutNow. */
+    function run(a: Server, ticks: number, priorities: Record<string, number>): string[] {
+      return Array.from({ length: ticks }).flatMap(() => {
+        for (const [from, priority] of Object.entries(priorities))
+          a.receive({ ...heartbeatReply({ from, term: 2 }), priority })
+        return only(a.tick(), 'timeout-now').map(({ to }) => to)
+      })
+    }
+    function replicated(): Server {
+      const a = stalled()
+      for (const from of ['b', 'c']) a.receive(accepted({ from, term: 2, index: 3 }))
+      return a
+    }
+
+    test.each([
+      ['both', { b: 0, c: 0 }],
+      ['one, and the other is down', { b: 0 }],
+    ])('remains leader and accepts proposals (%s)', (_, priorities) => {
+      const a = replicated()
+      run(a, 1, { b: 0, c: 0 })
+      expect(run(a, 100, priorities)).toEqual([])
+      expect(a.propose('y').why).toBe(null)
+    })
+
+    test('transfers leadership to the first one that has recovered, and then steps down', () => {
+      const a = replicated()
+      run(a, 100, { b: 0, c: 0 })
+      expect(run(a, 9, { b: 0, c: 1 })).toEqual([])
+      expect(run(a, 10, { b: 0, c: 1 })).toEqual(['c'])
+      expect(a.raft.role).toBe('leader')
+      run(a, 1, { b: 0, c: 1 })
+      expect(a.raft.role).toBe('follower')
+    })
+
+    test('is replaced even if a follower is healthy only from time to time', () => {
+      const a = replicated()
+      for (let round = 0; round < 20; round++) for (const c of [0, 1]) run(a, 1, { b: 0, c })
+      expect(a.raft.role).toBe('follower')
+    })
+
+    test('cancels its transfer, even if a delayed acknowledgement looks healthy', () => {
+      const a = stalled()
+      run(a, 10, { b: 1, c: 1 })
+      expect(a.raft.transferring).toBe(true)
+      run(a, 1, { b: 0, c: 0 })
+      expect(a.raft.transferring).toBe(false)
+      const sent = [...a.receive(accepted({ from: 'b', term: 2, index: 3 })), ...a.tick()]
+      expect(only(sent, 'timeout-now')).toEqual([])
+    })
+
+    test('steps down once their health is unknown, even without CheckQuorum', () => {
+      const a = leader({ checkQuorum: false })
+      a.slowDisk = true
+      a.propose('x')
+      run(a, 30, { b: 0, c: 0 })
+      a.tick(40)
+      expect(a.raft.role).toBe('follower')
+    })
+  })
+
   test('a sole voter with a stalled disk remains leader', () => {
     const members = { ...voters('a', 'l'), voters: ['a'], learners: ['l'] }
     const a = server({ members })

@@ -1,5 +1,6 @@
 import { type Environment, runAfter } from '../../environment.ts'
 import { type Raft, stateOf } from '../../protocol/raft.ts'
+import { isSlowButIrreplaceable } from '../../protocol/stalled-leader.ts'
 import { isBacklogged, isDiskStalled } from '../../protocol/state.ts'
 import { OUTAGE_MS } from '../../warnings.ts'
 import type { Report } from './node-warnings.ts'
@@ -10,6 +11,11 @@ const STALLS = {
   disk: {
     limitMs: STALL_MS,
     message: 'has waited a minute for a write to its storage. Check the disk and its free space',
+  },
+  writes: {
+    limitMs: 5_000,
+    message:
+      "needs more than an election timeout to write to its storage, and remains the leader because no other voter is healthy. Check the disks, and whether other work fills libuv's thread pool (UV_THREADPOOL_SIZE)",
   },
   apply: {
     limitMs: STALL_MS,
@@ -78,6 +84,7 @@ export class ProgressWarnings {
   #findStall(): Stall | null {
     const { raft, applier, snapshots, isGroup } = this.#parts
     const state = stateOf(raft)
+    if (isSlowButIrreplaceable(state)) return 'writes'
     if (isDiskStalled(state)) return 'disk'
     if (applier.isRestoring) return 'restore'
     // A large snapshot takes long, and a stalled one has its own warning.
