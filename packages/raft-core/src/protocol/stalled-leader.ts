@@ -117,7 +117,7 @@ function isKnownHealthy(raft: RaftState, peer: Progress): boolean {
 
 /** Whether the node keeps its leadership despite slow writes, because no other voter would do better. */
 export function isSlowButIrreplaceable(raft: RaftState): boolean {
-  if (raft.role !== 'leader' || !(isDiskStalled(raft) || raft.slowWrites > 1)) return false
+  if (raft.role !== 'leader' || !(isDiskStalled(raft) || raft.slowWrites > 0)) return false
   return !isOnlyVoter(membership(raft), raft.id) && !isReplaceable(raft)
 }
 

@@ -86,7 +86,7 @@ test('a leader whose followers are as slow as itself stays, and warns once', asy
     await write(world)
     await world.tick(15)
     for (const gate of gates) gate.open()
-    await world.settle()
+    await world.tick(2)
   }
   expect(world.at('a').node.status().role).toBe('leader')
   expect(world.at('a').warnings).toEqual(once(/no other voter is healthy.*disks.*thread pool/))

@@ -64,7 +64,9 @@ export class ProgressWarnings {
     const beforeMs = stall === this.#stall ? this.#stalledMs : 0
     this.#stall = stall
     if (stall === null) return
-    this.#stalledMs = beforeMs + elapsedMs
+    // A slow write is remembered for a while, but a single one needs no warning.
+    const isIdle = stall === 'writes' && stateOf(this.#parts.raft).effects.writing === null
+    this.#stalledMs = beforeMs + (isIdle ? 0 : elapsedMs)
     const { limitMs, message } = STALLS[stall]
     if (beforeMs < limitMs && this.#stalledMs >= limitMs)
       this.#parts.report('progress', `node ${this.#parts.raft.id} ${message}`)
