@@ -28,6 +28,7 @@ export interface Certified {
   readonly cert: string
 }
 
+const LONG_VALIDITY = { notBefore: new Date('2020-01-01'), notAfter: new Date('2099-12-31') }
 const COMMON_NAME = '2.5.4.3'
 const ECDSA_WITH_SHA256 = new AlgorithmIdentifier({ algorithm: '1.2.840.10045.4.3.2' })
 
@@ -36,7 +37,12 @@ const ECDSA_WITH_SHA256 = new AlgorithmIdentifier({ algorithm: '1.2.840.10045.4.
  * address. With `issuer`, the certificate names that CA instead of itself, so only a partial chain
  * can trust it.
  */
-export function certify(name: string | readonly string[], ip: string, issuer?: string): Certified {
+export function certify(
+  name: string | readonly string[],
+  ip: string,
+  issuer?: string,
+  validity: { notBefore: Date; notAfter: Date } = LONG_VALIDITY,
+): Certified {
   const { privateKey, publicKey } = generateKeyPairSync('ec', { namedCurve: 'P-256' })
   const altName = new SubjectAlternativeName([new GeneralName({ iPAddress: ip })])
   const tbsCertificate = new TBSCertificate({
@@ -44,7 +50,7 @@ export function certify(name: string | readonly string[], ip: string, issuer?: s
     serialNumber: Uint8Array.of(1).buffer,
     signature: ECDSA_WITH_SHA256,
     issuer: toName(issuer ?? name),
-    validity: new Validity({ notBefore: new Date('2020-01-01'), notAfter: new Date('2099-12-31') }),
+    validity: new Validity(validity),
     subject: toName(name),
     subjectPublicKeyInfo: AsnConvert.parse(
       publicKey.export({ type: 'spki', format: 'der' }),

@@ -1,3 +1,4 @@
+/* eslint-disable no-restricted-properties -- replaces process.emitWarning */
 /** Keeps the warnings that a test provokes out of the output of a test run. */
 
 /** Some packages compile their tests without Node's types, so this file declares what it uses. */

@@ -1,6 +1,10 @@
 import { execSync } from 'node:child_process'
 import { defineConfig } from 'tsup'
 
+/** Node 20 does not define these symbols in a VM context, as in Jest and in Vitest's `vmThreads`. */
+const SYMBOLS = `Symbol.dispose ??= Symbol.for('nodejs.dispose');
+Symbol.asyncDispose ??= Symbol.for('nodejs.asyncDispose');`
+
 /**
  * Build configuration for a library: one ES module per entry point and one declaration file per
  * source file.
@@ -10,7 +14,12 @@ import { defineConfig } from 'tsup'
  */
 export function library(entry, options = {}) {
   const declarations = { name: 'declarations', buildEnd: () => declare(Object.values(entry)) }
-  return bundle(entry, { platform: 'neutral', plugins: [declarations], ...options })
+  return bundle(entry, {
+    platform: 'neutral',
+    plugins: [declarations],
+    banner: { js: SYMBOLS },
+    ...options,
+  })
 }
 
 /** Build configuration for a Node application. */

@@ -76,6 +76,14 @@ groups:
         annotations:
           summary: '{{ $labels.instance }} will soon refuse connections.'
 
+      - alert: CoracleCertificateExpires
+        # Lower the threshold for short-lived certificates.
+        expr: coracle_certificate_expiry_seconds{job=~"coracle.*"} < 14 * 86400
+        for: 5m
+        labels: { severity: warning }
+        annotations:
+          summary: 'A certificate of {{ $labels.instance }} for {{ $labels.side }} expires within 14 days.'
+
       - alert: CoracleBackupOld
         expr: min by (job) (coracle_backup_age_seconds{job=~"coracle.*"}) > 300
         for: 5m

@@ -9,6 +9,7 @@ import {
   etcdClient,
 } from '@coracle/etcd-client'
 import { toSafeInteger } from '@coracle/etcd-protocol'
+import { emitWarning } from '@coracle/raft-core/checks'
 import type { MemberStatus } from './tools/processes/statuses.ts'
 
 export interface CallOptions {
@@ -155,7 +156,7 @@ export function memberClient(
       return { hash: answer.hash, compactRevision: toSafeInteger(answer.compact_revision) }
     },
     [Symbol.dispose]() {
-      etcd.close().catch((error: Error) => process.emitWarning(error))
+      etcd.close().catch((error: Error) => emitWarning(error.message, 'CLEANUP_FAILED'))
     },
   }
 }

@@ -36,6 +36,8 @@ export interface Health {
    */
   readonly tolerance: number | null
   readonly members: readonly MemberHealth[]
+  /** Time until this member's certificate or one of its issuers expires. Omitted without TLS. */
+  readonly certificateExpirySeconds?: number
   /** Human-readable descriptions of problems that need operator attention. */
   readonly warnings: readonly string[]
 }
@@ -87,6 +89,11 @@ export function toMetrics(health: Health): readonly Metric[] {
       health.tolerance ?? [],
     ],
     ['warnings', 'Number of problems that need operator attention.', health.warnings.length],
+    [
+      'certificate_expiry_seconds',
+      "Time until this member's certificate or one of its issuers expires.",
+      health.certificateExpirySeconds ?? [],
+    ],
     [
       'member_is_voter',
       'Whether the member is a voter.',

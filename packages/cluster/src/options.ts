@@ -22,6 +22,7 @@ import { consoleLog, guardLog, type Log } from '@coracle/raft-core/log'
 import type { SocketOptions } from './network/sockets.ts'
 import type { Network } from './network/network.ts'
 import { name as nonEmpty, optional } from './shape.ts'
+import { Warnings } from './warnings.ts'
 
 /** Storage and peer discovery options for a member. Includes the `startNode` options. */
 export interface ClusterOptions
@@ -162,6 +163,7 @@ export interface Settings {
   readonly node: NodeOptions
   readonly environment: Environment
   readonly log: Log
+  readonly warnings: Warnings
 }
 
 /** Placeholder address of a standalone member. */
@@ -255,6 +257,7 @@ export function resolveSettings(options: ClusterOptions): Settings {
     removeAfterMs: 86_400_000,
   })
   const electionMs = node.electionTicks * node.tickMs
+  const guarded = guardLog(log)
   return {
     name,
     address,
@@ -273,7 +276,8 @@ export function resolveSettings(options: ClusterOptions): Settings {
     stallMs: Math.max(electionMs, (node.requestTimeoutTicks * node.tickMs) / 2),
     node,
     environment: options.environment ?? systemEnvironment(),
-    log: guardLog(log),
+    log: guarded,
+    warnings: new Warnings(guarded),
   }
 }
 

@@ -1,6 +1,13 @@
 /** Option types and runtime argument validation. */
 import type { EtcdClient } from '@coracle/etcd-client'
-import { captureContext, checkType, Clock, omitUndefined } from '@coracle/etcd-client/carrier'
+import {
+  captureContext,
+  checkType,
+  Clock,
+  emitWarning,
+  omitUndefined,
+  warnOfError,
+} from '@coracle/etcd-client/carrier'
 import { type LocalStore, type Store, toStore } from './store.ts'
 
 export interface CoordinationOptions {
@@ -21,7 +28,7 @@ export interface CoordinationOptions {
    * - A schedule's last run time is in the future.
    *
    * If the callback throws, the affected call rejects with that error. If its promise rejects, a
-   * process warning is emitted. Default: `process.emitWarning`.
+   * process warning is emitted. Default: a process warning.
    */
   readonly onError?: (error: Error) => void
 }
@@ -58,7 +65,7 @@ export interface RegisterOptions {
   readonly signal?: AbortSignal | undefined
   /**
    * Called if the lease is lost, the database is full, or the key cannot be deleted. Default:
-   * `process.emitWarning`.
+   * a process warning.
    */
   readonly onError?: (error: Error) => void
 }
@@ -96,7 +103,7 @@ export function settingsOf(
   client: EtcdClient | LocalStore,
   options: CoordinationOptions,
 ): (name: string) => Lock {
-  const { ttl = 10, prefix = '', onError = (error) => process.emitWarning(error) } = options
+  const { ttl = 10, prefix = '', onError = warnOfError } = options
   const etcd = toStore(client)
   checkOptions(options, ['ttl', 'prefix', 'onError'])
   checkType('ttl', ttl, 'number')
@@ -110,8 +117,9 @@ export function settingsOf(
       const reason = cause instanceof Error ? cause.message : String(cause)
       const error = new Error(`${prefix}${name}: ${consequence}: ${reason}`, { cause })
       Promise.resolve(inContext(() => onError(error))).catch((failure: unknown) =>
-        process.emitWarning(
+        emitWarning(
           `onError failed with ${String(failure)} while handling ${String(error)}`,
+          'CALLBACK_FAILED',
         ),
       )
     }

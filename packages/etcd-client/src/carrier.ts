@@ -30,3 +30,4 @@ export { CLIENT_OPTIONS, MISTAKEN_OPTIONS, type TracedOptions } from './call/opt
 export { verdictOf } from './call/retry-policy.ts'
 export { type CarriedClientOptions, clientOver } from './client.ts'
 export type { Environment } from './call/environment.ts'
+export { emitWarning, type WarningCode, warnOfError } from './warnings.ts'

@@ -1,5 +1,5 @@
 /** Keeps a failure in an application's callback from ending the process. */
-import { emitWarning } from './warnings.ts'
+import { emitWarning, type Warn } from './warnings.ts'
 
 type Handler = (error: unknown) => void
 
@@ -45,6 +45,15 @@ export function warnOnRejection<Value>(
 }
 
 /**
+ * Sends warnings to an `onWarning` option, or emits them if it is omitted. The result never throws.
+ *
+ * @internal
+ */
+export function warnThrough(onWarning: Warn | undefined): Warn {
+  return guardCallback(onWarning ?? emitWarning, warnOfFailure('onWarning'))
+}
+
+/**
  * Returns a handler that emits a process warning. It reports only the first failure, because a
  * callback such as `trace` runs for every message.
  *
@@ -53,7 +62,7 @@ export function warnOnRejection<Value>(
 export function warnOfFailure(name: string): Handler {
   let hasWarned = false
   return (error) => {
-    if (!hasWarned) emitWarning(`the ${name} callback failed: ${String(error)}`)
+    if (!hasWarned) emitWarning(`the ${name} callback failed: ${String(error)}`, 'CALLBACK_FAILED')
     hasWarned = true
   }
 }

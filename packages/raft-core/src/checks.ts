@@ -5,7 +5,8 @@
  * @packageDocumentation
  */
 export { catchRejection, guardCallback, warnOfFailure, warnOnRejection } from './callbacks.ts'
-export { describeUnknownOption, emitWarning, warnUnknownOptions } from './warnings.ts'
+export type { WarningCode } from './warning-codes.ts'
+export { describeUnknownOption, emitWarning, type Warn, warnUnknownOptions } from './warnings.ts'
 
 /**
  * Creates a TypeError for an argument of the wrong type, such as `id must be a string, not number`.

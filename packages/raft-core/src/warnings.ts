@@ -1,22 +1,30 @@
 /** Reports likely mistakes, and problems that no call can report as an error. */
+import type { WarningCode } from './warning-codes.ts'
 
-/** Receives a warning. Must not throw. */
-export type Warn = (message: string) => void
+/** @internal */
+export type Warn = (message: string, code: WarningCode) => void
+
+/**
+ * Receives a warning. `code`, such as `NO_LEADER`, is always passed and is stable, whereas `message` may
+ * change between releases.
+ */
+export type OnWarning = (message: string, code?: string) => void
 
 interface Host {
-  readonly process?: { emitWarning?(message: string, type: string): void }
+  readonly process?: { emitWarning?(message: string, type: string, code: string): void }
   readonly console?: { warn(message: string): void }
 }
 
 /**
- * Emits a process warning, or logs to the console in a browser.
+ * Emits a process warning, or logs to the console in a browser. It takes no Error, because Node rejects
+ * one from another context, as under Jest.
  *
  * @internal
  */
-export function emitWarning(message: string): void {
+export function emitWarning(message: string, code: WarningCode): void {
   const host = globalThis as Host
   if (host.process?.emitWarning === undefined) host.console?.warn(message)
-  else host.process.emitWarning(message, 'CoracleWarning')
+  else host.process.emitWarning(message, 'CoracleWarning', code)
 }
 
 /** A member or leader that is missing for this long is no longer just restarting or starting late. */
@@ -35,32 +43,32 @@ export function quote(value: unknown): string {
 const MAX_SIMILAR_WARNINGS = 10
 const LIMIT_PERIOD_MS = 60_000
 
-/** Passes a warning to `warn`, unless there have been too many of its kind. */
-export type WarningLimit = (kind: string, message: string, warn: Warn) => void
+/** Passes a warning to `warn`, unless there have been too many of its kind, by default its code. */
+export type WarningLimit = (warn: Warn, message: string, code: WarningCode, kind?: string) => void
 
 /** Keeps one cause from producing a warning for each of thousands of groups or calls. */
 export function warningLimit(clock: { now(): number }): WarningLimit {
   const counts = new Map<string, number>()
   let resetAtMs = -Infinity
-  return (kind, message, warn) => {
+  return (warn, message, code, kind = code) => {
     if (clock.now() >= resetAtMs) {
       counts.clear()
       resetAtMs = clock.now() + LIMIT_PERIOD_MS
     }
     const count = (counts.get(kind) ?? 0) + 1
     counts.set(kind, count)
-    if (count < MAX_SIMILAR_WARNINGS) warn(message)
+    if (count < MAX_SIMILAR_WARNINGS) warn(message, code)
     else if (count === MAX_SIMILAR_WARNINGS)
-      warn(`${message} (similar warnings are omitted for up to a minute)`)
+      warn(`${message} (similar warnings are omitted for up to a minute)`, code)
   }
 }
 
 let processLimit: WarningLimit | undefined
 
-function emitUnlessRepeated(message: string): void {
+function emitUnlessRepeated(message: string, code: WarningCode): void {
   // eslint-disable-next-line no-restricted-globals -- the time affects only process warnings
   processLimit ??= warningLimit(Date)
-  processLimit(message, message, emitWarning)
+  processLimit(emitWarning, message, code, message)
 }
 
 /** Prefixes a message, because a process may run thousands of groups. */
@@ -89,7 +97,7 @@ export function warnUnknownOptions<Options extends object>(
   const unknown = given.filter(([name]) => !isKnown(name))
   if (unknown.length === 0) return options
   const described = unknown.map(([name]) => describeUnknownOption(name, known))
-  warn(`${caller} ignores the ${described.join('; and the ')}`)
+  warn(`${caller} ignores the ${described.join('; and the ')}`, 'UNKNOWN_OPTION')
   return Object.fromEntries(given.filter(([name]) => isKnown(name))) as Options
 }
 

@@ -62,6 +62,7 @@ export function wrapTransport(
     reportsPeerStatus: true,
     raftGroup: true,
     isRunningAt: true,
+    certificateExpirySeconds: true,
     start: true,
     setPeers: true,
     send: true,

@@ -1,4 +1,5 @@
 import { StorageError } from '@coracle/raft-core'
+import { emitWarning } from '@coracle/raft-core/checks'
 
 /**
  * Wraps file system errors in a {@link StorageError} that includes the directory and `file`. Errors
@@ -25,4 +26,4 @@ export function ioFailed(location: string, cause: unknown, file?: string): Stora
 /** Callback for background errors. After a fatal error, all writes fail. */
 export type OnError = (error: StorageError, details: { readonly isFatal: boolean }) => void
 
-export const emitWarning: OnError = (error) => process.emitWarning(error)
+export const warnOfError: OnError = (error) => emitWarning(error.message, 'DISK_FAULT')

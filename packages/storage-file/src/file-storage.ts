@@ -13,7 +13,7 @@ import {
 import { corruptionError, directoryBytes } from '@coracle/raft-core/internal'
 import { type Directory, type DirectoryOptions, openDirectory } from './directory.ts'
 import { Disk, type DiskOptions } from './disk.ts'
-import { attempt, emitWarning, type OnError } from './errors.ts'
+import { attempt, warnOfError, type OnError } from './errors.ts'
 import { LogState } from './log-state.ts'
 import type { EntriesExtent, RecordExtent } from './entry-index.ts'
 import type { LogRecord } from './records.ts'
@@ -119,7 +119,7 @@ export class FileStorage implements Storage {
   }
 
   async #acquire(): Promise<Opened> {
-    const { onError = emitWarning } = this.#options
+    const { onError = warnOfError } = this.#options
     const directory = await openDirectory(this.#location, this.#options, onError)
     try {
       return await attempt(this.#location, () => this.#openFiles(directory, onError))

@@ -53,7 +53,7 @@ export interface FileStorageOptions {
    * fails. A snapshot that does not fit is always rejected.
    */
   readonly waitForSpace?: WaitForSpace | undefined
-  /** Called for errors in background work. Default: `process.emitWarning`. */
+  /** Called for errors in background work. Default: a process warning. */
   readonly onError?: OnError | undefined
 }
 

@@ -10,7 +10,7 @@ import {
 import { checkBytes, checkInteger, warnUnknownOptions } from '@coracle/raft-core/checks'
 import { retryWhileBusy } from '@coracle/raft-core/internal'
 import { checkDirectoryOptions } from './arguments.ts'
-import { attempt, emitWarning, ioFailed } from './errors.ts'
+import { attempt, warnOfError, ioFailed } from './errors.ts'
 import { BackgroundSync, removeFile, removeUnused, writeFully } from './files.ts'
 import {
   isResourceExhausted,
@@ -291,5 +291,5 @@ async function exists(path: string): Promise<boolean> {
 /** Deletes temporary files left by a crash. */
 async function removeUnfinished(location: string): Promise<void> {
   for (const name of await readdir(location))
-    if (name.endsWith(UNFINISHED)) await removeUnused(location, name, emitWarning)
+    if (name.endsWith(UNFINISHED)) await removeUnused(location, name, warnOfError)
 }

@@ -11,6 +11,7 @@ import { createServer } from 'node:net'
 import { type as systemName } from 'node:os'
 import { promisify } from 'node:util'
 import { StorageError } from '@coracle/raft-core'
+import { emitWarning } from '@coracle/raft-core/checks'
 import { abstractSocketPath } from '@coracle/raft-core/internal'
 import { lockedError } from './errors.ts'
 
@@ -30,7 +31,7 @@ export async function lockDirectory(location: string): Promise<DirectoryLock> {
     const cause = Object.assign(new Error(message.replace('\0', '@')), { code })
     if (code === 'EADDRINUSE' || code === 'EAGAIN') throw lockedError(location, cause)
     const warning = `has only the engine's lock, so this process must not copy it or open it twice: ${String(cause)}`
-    process.emitWarning(new StorageError('IO_FAILED', warning, { location, cause }))
+    emitWarning(new StorageError('IO_FAILED', warning, { location }).message, 'WEAK_LOCK')
     return releaseNothing
   })
   let releasing: Promise<void> | null = null

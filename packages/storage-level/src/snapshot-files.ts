@@ -5,6 +5,7 @@
  */
 import { crc32 } from 'node:zlib'
 import { RaftError, StorageError } from '@coracle/raft-core'
+import { emitWarning } from '@coracle/raft-core/checks'
 import {
   checkSpaceForSnapshot,
   cleanupError,
@@ -67,7 +68,9 @@ export async function removeTemporaryFiles(
   for (const name of names)
     await fileSystem
       .remove(name)
-      .catch((cause: unknown) => process.emitWarning(cleanupError(location, name, cause)))
+      .catch((cause: unknown) =>
+        emitWarning(cleanupError(location, name, cause).message, 'CLEANUP_FAILED'),
+      )
   return names.length > 0
 }
 
@@ -275,7 +278,7 @@ export class SnapshotFiles {
       await change()
       return true
     } catch (cause) {
-      process.emitWarning(cleanupError(this.#options.location, name, cause))
+      emitWarning(cleanupError(this.#options.location, name, cause).message, 'CLEANUP_FAILED')
       return false
     }
   }

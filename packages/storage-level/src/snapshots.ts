@@ -1,4 +1,5 @@
 import type { SnapshotMeta } from '@coracle/raft-core'
+import { emitWarning } from '@coracle/raft-core/checks'
 import {
   type SnapshotDraft,
   SnapshotManager,
@@ -33,7 +34,7 @@ interface Dependencies {
 }
 
 const abandonedReaders = new FinalizationRegistry<() => Promise<void>>((close) => {
-  close().catch((error: Error) => process.emitWarning(error))
+  close().catch((error: Error) => emitWarning(error.message, 'CLEANUP_FAILED'))
 })
 
 export type Snapshots = SnapshotManager<SnapshotRecord>

@@ -1,4 +1,5 @@
 import { setTimeout } from 'node:timers/promises'
+import { emitWarning } from '@coracle/raft-core/checks'
 import { isDiskFull } from '@coracle/raft-core/internal'
 import { type KeyRange, MAX_KEY_BYTES } from './keys.ts'
 
@@ -187,7 +188,7 @@ export class SpaceReclaimer {
 
   /** Retries after further writes, because the engine's own compactions reduce the space that is needed. */
   #postpone(error: Error): void {
-    if (!this.#lacksSpace) process.emitWarning(error)
+    if (!this.#lacksSpace) emitWarning(error.message, 'DISK_FULL')
     this.#lacksSpace = true
     this.#allowance = SIZES.minimum * this.#bufferBytes
   }

@@ -1,6 +1,6 @@
 /** Database and per-call options. */
 import type { Condition } from '@coracle/etcd-client'
-import { checkType, copyOptions } from '@coracle/etcd-client/carrier'
+import { checkType, copyOptions, warnOfError } from '@coracle/etcd-client/carrier'
 import { checkInteger, checkLimit, checkName, checkOptions } from './base/checks.ts'
 import { MIN_SIZES } from './commit/limits.ts'
 import type { Settings } from './commit/store.ts'
@@ -44,7 +44,7 @@ export interface DatabaseOptions<Tables extends Definitions = Definitions> {
   readonly limits?: { readonly maxTxnOps?: number; readonly maxRequestBytes?: number }
   /**
    * Called for background errors, such as an outage, a failed job handler or a failed index
-   * backfill. Must not throw. Default: `process.emitWarning`.
+   * backfill. Must not throw. Default: a process warning.
    */
   readonly onError?: (error: Error) => void
 }
@@ -114,7 +114,7 @@ export function resolveOptions(options: DatabaseOptions): Settings {
     'onError',
   ])
   const { prefix, tables, timeoutMs = 30_000, idempotencyTtl = 86_400, limits = {} } = options
-  const { strict = false, onError = (error) => process.emitWarning(error) } = options
+  const { strict = false, onError = warnOfError } = options
   checkType('prefix', prefix, 'string')
   if (!prefix.endsWith('/')) throw new RangeError(`prefix must end with "/", but got "${prefix}"`)
   checkDefinitions(tables)

@@ -1,5 +1,11 @@
 /** Graceful database shutdown. */
-import { AbortScope, omitUndefined, onAbort, whenAborted } from '@coracle/etcd-client/carrier'
+import {
+  AbortScope,
+  emitWarning,
+  omitUndefined,
+  onAbort,
+  whenAborted,
+} from '@coracle/etcd-client/carrier'
 import { checkLimit } from './base/checks.ts'
 import { TablesError } from './base/errors.ts'
 import { Tasks } from './base/waiting.ts'
@@ -58,7 +64,7 @@ export class Shutdown {
     const { timeoutMs = Infinity, signal, ...unknown } = options ?? {}
     // An event listener, as in `process.on('SIGTERM', db.close)`, may receive a string.
     for (const name of typeof options === 'object' ? Object.keys(omitUndefined(unknown)) : [])
-      process.emitWarning(`close ignores the unknown option ${name}`, 'CoracleWarning')
+      emitWarning(`close ignores the unknown option ${name}`, 'UNKNOWN_OPTION')
     checkLimit('timeoutMs', timeoutMs, 0)
     const giveUp = (): void => this.#over.abort()
     const closed = (this.#closed ??= this.#close())

@@ -62,7 +62,17 @@ class PeerResolver implements experimental.Resolver {
   updateResolution(): void {
     if (this.#hasStarted) return
     this.#hasStarted = true
-    void resolve(this.#target).then((result) => this.#listener?.(result, {}, null, ''))
+    const { place, signal } = this.#target
+    addressesOf(place).then(
+      (found) => {
+        const value = found.map((address) => ({ addresses: [withSignal(address, signal)] }))
+        return this.#listener?.({ ok: true, value }, {}, null, '')
+      },
+      ({ message: details }: Error) => {
+        const error = { code: status.UNAVAILABLE, details, metadata: new Metadata() }
+        return this.#listener?.({ ok: false, error }, {}, null, '')
+      },
+    )
   }
 
   destroy(): void {
@@ -72,19 +82,9 @@ class PeerResolver implements experimental.Resolver {
 
 experimental.registerResolver(SCHEME, PeerResolver)
 
-type Resolution = Parameters<experimental.ResolverListener>[0]
-
-async function resolve({ place, signal }: Target): Promise<Resolution> {
-  try {
-    const addresses =
-      'path' in place
-        ? [{ path: place.path }]
-        : (await lookUpHost(place.host)).map(({ address }) => ({ host: address, port: place.port }))
-    return { ok: true, value: addresses.map((each) => ({ addresses: [withSignal(each, signal)] })) }
-  } catch (error) {
-    const details = (error as Error).message
-    return { ok: false, error: { code: status.UNAVAILABLE, details, metadata: new Metadata() } }
-  }
+async function addressesOf(place: Place): Promise<experimental.SubchannelAddress[]> {
+  if ('path' in place) return [{ path: place.path }]
+  return (await lookUpHost(place.host)).map(({ address }) => ({ host: address, port: place.port }))
 }
 
 function withSignal(

@@ -35,6 +35,8 @@ tests:
         values: 70x30 90x30
       - series: os_fd_limit{job="coracle"}
         values: 100x61
+      - series: coracle_certificate_expiry_seconds{job="coracle",side="members"}
+        values: 9000000x30 86400x30
       - series: coracle_backup_age_seconds{job="coracle"}
         values: 4x30 60+60x30
       - series: coracle_backup_gap_timestamp_seconds{job="coracle"}

@@ -4,6 +4,7 @@ import { createReadStream } from 'node:fs'
 import { mkdir, readdir, rename, rm, stat, writeFile } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { dirname, join, resolve } from 'node:path'
+import { emitWarning } from '@coracle/raft-core/checks'
 import { retryWhileBusy } from '@coracle/raft-core/internal'
 import { syncDirectory } from '@coracle/storage-file'
 import { BackupError, damaged, describe } from '../base/error.ts'
@@ -53,7 +54,7 @@ export function directoryStore(path: string, scratch: string = tmpdir()): Store 
         await mkdir(dirname(partial), { recursive: true, mode: 0o700 })
         writing.add(partial)
         await removeAbandoned(dirname(partial), writing).catch((error: Error) =>
-          process.emitWarning(error),
+          emitWarning(error.message, 'CLEANUP_FAILED'),
         )
         await writeFile(partial, chunks, { mode: 0o600, flush: true, signal })
         const { size } = await stat(partial)

@@ -10,10 +10,15 @@ import type { Supervisor } from './supervisor.ts'
 import { describeStranger } from './peer-poller.ts'
 import { ReadinessProbe } from './readiness-probe.ts'
 
-/** Adds warnings to a health report if the disk is full or file descriptors are exhausted. */
-export function withShortages(health: Health, space: MemberContext['space']): Health {
+/** Adds a full disk, exhausted file descriptors and a corrupt state machine to a health report. */
+export function withDiskProblems(
+  health: Health,
+  { space, settings }: Pick<MemberContext, 'space' | 'settings'>,
+): Health {
   const warnings = [...space.warnings(), ...health.warnings]
-  return { ...health, isReady: health.isReady && !space.isFull(), warnings }
+  const all = { ...health, isReady: health.isReady && !space.isFull(), warnings }
+  const { corruption } = settings.warnings
+  return corruption === null ? all : notReady(all, corruption)
 }
 
 export function notReady(health: Health, warning: string): Health {
@@ -54,7 +59,7 @@ export class Monitor {
   }
 
   #toHealth(report: Report | undefined): Health {
-    const { settings, presence, lifetime, space } = this.#context
+    const { settings, presence, lifetime, links } = this.#context
     const { poller, conflicts } = this.#supervisor
     const status = this.#node.status()
     const { id, term, commitIndex, appliedIndex, membership } = status
@@ -71,6 +76,7 @@ export class Monitor {
       leader === null ? 'this member has no leader' : this.#readiness.findTrouble(status)
     const isApplied = commitIndex - appliedIndex <= settings.node.maxPromotionLag
     const isServing = presence.phase === 'serving' && isApplied && !conflicts.isOutweighed
+    const certificateExpirySeconds = links.transport.certificateExpirySeconds?.() ?? null
     const health = {
       id,
       clusterId: presence.sender.clusterId ?? null,
@@ -83,6 +89,7 @@ export class Monitor {
       tolerance:
         leader === null ? 0 : progress === undefined ? null : countTolerance(membership, progress),
       members,
+      ...(certificateExpirySeconds === null ? {} : { certificateExpirySeconds }),
       warnings: [
         ...(trouble === null ? [] : [trouble]),
         ...(progress === undefined ? [] : listWarnings(membership, progress, settings)),
@@ -91,7 +98,7 @@ export class Monitor {
         ...conflicts.warnings,
       ],
     }
-    return withShortages(health, space)
+    return withDiskProblems(health, this.#context)
   }
 
   async #logElections(): Promise<void> {

@@ -1,5 +1,5 @@
 import { type StartedNode, startNode, type Term } from '@coracle/raft-core'
-import { awaitReplay, onAbort, RejectionRecord } from '@coracle/raft-core/internal'
+import { awaitReplay, onAbort, RejectionRecord, START_OPTIONS } from '@coracle/raft-core/internal'
 import { checkObject } from '@coracle/raft-core/checks'
 import { noNetwork } from '../network/in-process.ts'
 import { socketNetwork } from '../network/sockets.ts'
@@ -55,6 +55,11 @@ export async function startInThisThread<Result>(
   } finally {
     stopListening()
   }
+}
+
+function pickNodeOptions(options: object): object {
+  const names: readonly string[] = START_OPTIONS
+  return Object.fromEntries(Object.entries(options).filter(([name]) => names.includes(name)))
 }
 
 async function start<Result>(
@@ -115,18 +120,14 @@ async function start<Result>(
   const checked: Replies = (await rejoinCheck?.check()) ?? new Map()
   const node = lifetime.own(
     await startNode({
-      ...options,
+      ...pickNodeOptions(options),
       ...settings.node,
       ...admission,
       ...self,
       stateMachine,
       storage: options.wrapStorage?.(data.storage) ?? data.storage,
       transport: links.transport,
-      // The member checks its own options, and reports conflicts in terms of `founders` and `join`.
-      onWarning: () => {},
-      onSnapshotFailure: (message) =>
-        settings.log({ level: 'warn', type: 'snapshot-failed', message }),
-      onMistake: (message) => settings.log({ level: 'warn', type: 'mistake', message }),
+      onWarning: settings.warnings.forward,
       rejectionAdvice: REJECTION_ADVICE,
       maySendProposals: hooks?.maySendProposals,
       signal,

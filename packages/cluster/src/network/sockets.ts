@@ -9,6 +9,7 @@ import {
 } from '@coracle/raft-core/transport'
 import { tcpTransport, type TcpTransportOptions, type TlsMaterial } from '@coracle/transport-tcp'
 import type { Log } from '@coracle/raft-core/log'
+import type { Warnings } from '../warnings.ts'
 import { HttpClient, serveRequests } from './http.ts'
 import type { Network } from './network.ts'
 import { type Secret, tlsFromSecrets } from './secret.ts'
@@ -45,6 +46,7 @@ interface Cluster {
   readonly founders: readonly string[]
   readonly join: readonly string[]
   readonly log: Log
+  readonly warnings: Pick<Warnings, 'forward'>
 }
 
 /**
@@ -68,6 +70,7 @@ export async function socketNetwork(options: SocketOptions, cluster: Cluster): P
         listen,
         ...(tls === undefined ? {} : { tls }),
         onHttp: serveRequests(endpoint),
+        onWarning: cluster.warnings.forward,
         trace: (event) =>
           cluster.log({ level: 'info', type: event.type, message: describeEvent(event) }),
       })

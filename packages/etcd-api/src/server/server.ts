@@ -172,6 +172,7 @@ export async function serveEtcd(options: EtcdServerOptions): Promise<RunningEtcd
   if (resolved.auth.clientCertificates && options.tls?.requestCert !== true)
     emitWarning(
       'auth.clientCertificates has no effect, because this server does not request TLS client certificates: authenticate clients with passwords',
+      'INEFFECTIVE_OPTION',
     )
   const { environment } = resolved
   const scheduler = taskScheduler(environment)

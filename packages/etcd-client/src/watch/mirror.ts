@@ -11,6 +11,7 @@ import { type CallOptions, checkCallOptions } from '../call/options.ts'
 import { intervalOf, type Keys, keysOf } from '../kv/keys.ts'
 import { type PageOptions, pages } from '../kv/kv.ts'
 import { type Pair, pairOf } from '../kv/pair.ts'
+import { emitWarning } from '../warnings.ts'
 import type { WatchBatch, WatchedEvent } from './cursor.ts'
 import { watchBatches } from './watch.ts'
 
@@ -138,9 +139,9 @@ class RangeMirror implements Mirror {
 
   #fail(error: unknown): void {
     if (!this.#end.signal.aborted && !this.#isObserved && !this.#caller.isClosed)
-      process.emitWarning(
+      emitWarning(
         `a mirror has stopped, and its data is now stale (${String(error)}). Start another when its ended signal aborts`,
-        'CoracleWarning',
+        'MIRROR_STOPPED',
       )
     this.#end.abort(error)
   }

@@ -19,7 +19,7 @@ import type { KvResult } from '../commands/types.ts'
 import { Checkpoints } from '../engine/checkpoint/checkpoints.ts'
 import { BackgroundWork } from '../engine/gc/background-work.ts'
 import type { Throttle } from '../engine/gc/job-throttler.ts'
-import type { DiskFault } from '../engine/files/disk-health.ts'
+import { type DiskFault, isFatalCorruption } from '../engine/files/disk-health.ts'
 import { Disk } from '../engine/files/disk.ts'
 import { FILE_BYTES } from '../engine/sizes.ts'
 import { KV_STATE_CODEC } from '../snapshot/frozen-state.ts'
@@ -64,10 +64,10 @@ export interface DurableKvStateMachineOptions extends KvStateMachineOptions {
   /**
    * Called for every disk fault, including those in background work. A failed read also throws to
    * its caller. After a failed write, `apply` and `persist` throw, which stops the node. If the
-   * callback itself fails, a process warning is emitted.
+   * callback itself fails, a process warning is emitted. Default: one warning for each kind of fault.
    */
   readonly onFault?: (fault: DiskFault) => void
-  /** Like `onFault`, but called only for fatal corruption. */
+  /** Like `onFault`, but called only for fatal corruption, which always causes a warning too. */
   readonly onCorruption?: (error: StorageError) => void
   /**
    * A callback that slows down snapshot transfers and garbage collection while clients are active.
@@ -102,18 +102,21 @@ export function durableKvStateMachine(
     'throttle',
   ])
   const { cacheBytes = 8 << 20, fileBytes = FILE_BYTES } = options
-  const onFault = guardCallback(options.onFault ?? (() => {}), warnOfFailure('onFault'))
+  const onFault = options.onFault && guardCallback(options.onFault, warnOfFailure('onFault'))
   const onCorruption = guardCallback(
     options.onCorruption ?? (() => {}),
     warnOfFailure('onCorruption'),
   )
   checkInteger({ cacheBytes }, 0)
   checkInteger({ fileBytes }, 1)
-  const disk = new Disk(files, {
+  const disk: Disk = new Disk(files, {
     onFault: bindContext((fault) => {
-      onFault(fault)
-      const { kind, isFatal, error } = fault
-      if (kind === 'corruption' && isFatal && error instanceof StorageError) onCorruption(error)
+      onFault?.(fault)
+      if (isFatalCorruption(fault)) {
+        // The warning also makes a member of `cluster` unready, so no callback replaces it.
+        disk.warnings.fatalCorruption(fault)
+        if (fault.error instanceof StorageError) onCorruption(fault.error)
+      } else if (onFault === undefined) disk.warnings.fault(fault)
     }),
     isCompacted: (sequence): boolean => parts.state.store.isCompacted(sequence),
   })

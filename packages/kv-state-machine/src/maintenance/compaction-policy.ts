@@ -1,4 +1,4 @@
-import { warnUnknownOptions } from '@coracle/raft-core/checks'
+import { type Warn, warnUnknownOptions } from '@coracle/raft-core/checks'
 
 /** Auto-compaction options. */
 
@@ -30,10 +30,7 @@ export function checkAutoCompaction(policy: AutoCompaction): void {
 }
 
 /** @internal */
-export function warnUnknownCompactionOptions(
-  policy: AutoCompaction,
-  warn?: (message: string) => void,
-): void {
+export function warnUnknownCompactionOptions(policy: AutoCompaction, warn?: Warn): void {
   if (policy.mode === 'revision')
     warnUnknownOptions('autoCompaction', policy, ['mode', 'retention'], warn)
   else warnUnknownOptions('autoCompaction', policy, ['mode', 'retentionMs', 'unlessFromEtcd'], warn)

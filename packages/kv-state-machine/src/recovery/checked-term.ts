@@ -5,6 +5,7 @@
  * term in the replicated state, so a term far above the recorded term means that it was not used.
  */
 import { RaftError, type RaftNode, type Term } from '@coracle/raft-core'
+import type { Warn } from '@coracle/raft-core/checks'
 import { RECOVERY_TERM_STEP } from '@coracle/raft-core/internal'
 import { encodeRecordCommand, readRecord } from '../cluster/record-codec.ts'
 import { ownCommand } from '../commands/command-codec.ts'
@@ -38,7 +39,7 @@ export function hasTermJumped(stateMachine: KvStateMachine, term: Term): boolean
 export function warnOfReusedRevisions(
   node: RaftNode,
   stateMachine: KvStateMachine,
-  warn: (message: string) => void,
+  warn: Warn,
 ): void {
   const { term } = node.status()
 
@@ -48,12 +49,13 @@ export function warnOfReusedRevisions(
     await node.read()
     if (!hasTermJumped(stateMachine, term)) return
     const hasRecord = readRecord(stateMachine, 'checkedTerm') !== null
-    if (hasRecord || stateMachine.revision < MIN_CLOCK_REVISION) warn(WARNING)
+    if (hasRecord || stateMachine.revision < MIN_CLOCK_REVISION) warn(WARNING, 'REVISIONS_REUSED')
     await node.propose(encodeCheckedTerm(term))
   }
 
   check().catch((error: unknown) => {
     // Without a quorum, the term stays unrecorded, and the next start repeats the check.
-    if (!(error instanceof RaftError)) warn(`cannot check for reused revisions: ${String(error)}`)
+    if (!(error instanceof RaftError))
+      warn(`cannot check for reused revisions: ${String(error)}`, 'REVISIONS_REUSED')
   })
 }

@@ -1,5 +1,5 @@
 /** Warns before the in-memory stores of a process exhaust its memory. All members would do so together. */
-import type { Report } from '@coracle/raft-core/internal'
+import type { Warn } from '@coracle/raft-core/checks'
 import type { KvStateMachine } from '../machine/contract.ts'
 import { followChanges } from '../maintenance/follow-changes.ts'
 
@@ -23,7 +23,7 @@ interface Host {
 /** Covers all stores, because a process may run thousands of groups. */
 const usage = { bytes: 0, checkedBytes: 0, warnedBytes: 0 }
 
-export function memoryWarning(stateMachine: KvStateMachine, report: Report): Disposable {
+export function memoryWarning(stateMachine: KvStateMachine, report: Warn): Disposable {
   let countedBytes = 0
   // A long command can end after the store has stopped.
   let isStopped = false
@@ -44,7 +44,7 @@ export function memoryWarning(stateMachine: KvStateMachine, report: Report): Dis
   }
 }
 
-function check(report: Report): void {
+function check(report: Warn): void {
   usage.checkedBytes = usage.bytes
   if (usage.bytes < usage.warnedBytes / 2) usage.warnedBytes = 0
   if (usage.warnedBytes > 0 || usage.bytes < MIN_BYTES) return
@@ -52,9 +52,9 @@ function check(report: Report): void {
   if (BASE_BYTES + MEMORY_PER_BYTE * usage.bytes <= limit) return
   usage.warnedBytes = usage.bytes
   report(
-    'memory',
     `the keys, values and history in memory have reached ${Math.round(usage.bytes / MIB)} MiB. They can need three times that, and this process may use only ${Math.round(limit / MIB)} MiB. ` +
       'Keep a shorter history (autoCompaction), set a quota (quotaBackendBytes), or keep the store on disk (durableKvStateMachine)',
+    'LOW_MEMORY',
   )
 }
 

@@ -26,6 +26,11 @@ export function storeMetrics(parts: Parts): readonly Metric[] {
       ['keys', 'Number of keys.', stateMachine.keyCount],
       ['leases', 'Number of leases.', leaseCount],
       ['watchers', 'Watches and mirrors on this member.', stateMachine.watchCounts().watchers],
+      [
+        'corrupted',
+        '1 if the store has found corrupt data that is in use.',
+        stateMachine.disk?.isCorrupted === true,
+      ],
       ['writes_rejected_total', 'Writes rejected before they were proposed.', rejected],
     ]),
   ]

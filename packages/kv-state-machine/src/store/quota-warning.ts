@@ -1,4 +1,4 @@
-import type { Report } from '@coracle/raft-core/internal'
+import type { Warn } from '@coracle/raft-core/checks'
 
 const WARNING_PERCENT = 80
 /** Much lower, so that periodic compaction rarely causes the warning to repeat. */
@@ -12,7 +12,7 @@ export function quotaWarning({
 }: {
   readonly stateMachine: { readonly sizeInUse: number }
   readonly quotaBackendBytes: number
-  readonly report: Report
+  readonly report: Warn
 }): () => void {
   let hasWarned = false
   return () => {
@@ -21,8 +21,8 @@ export function quotaWarning({
     if (percent < WARNING_PERCENT || hasWarned) return
     hasWarned = true
     report(
-      'quota',
       `the store uses ${Math.floor(percent)}% of its quota of ${quotaBackendBytes} bytes, and rejects puts when it is full. Delete keys, retain less history, or raise quotaBackendBytes`,
+      'QUOTA_NEARLY_FULL',
     )
   }
 }

@@ -61,11 +61,11 @@ export class ApplyMonitor {
     used.add(this.#machine)
     if (this.#hasSeenPromise || !hasThenable(results)) return
     this.#hasSeenPromise = true
-    this.#warn(RETURNS_PROMISES)
+    this.#warn(RETURNS_PROMISES, 'STATE_MACHINE_MISTAKE')
   }
 
   #reportReuse(): void {
-    const report = (): void => this.#warn(REUSED)
+    const report = (): void => this.#warn(REUSED, 'STATE_MACHINE_MISTAKE')
     hasState(this.#machine as StateMachine).then((isStateful) => isStateful && report(), report)
   }
 }

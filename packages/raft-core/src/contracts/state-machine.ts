@@ -48,8 +48,10 @@ export interface StateMachine<Result = unknown> {
    * Called once by `startNode`, before it changes anything. Throw to reject an instance that another
    * node has used, whose commands would be applied twice. If startup fails later, the node calls
    * the returned function, and has applied no command.
+   *
+   * `warn` passes a warning of the state machine to the node's `onWarning`.
    */
-  attach?(): () => void
+  attach?(warn?: (message: string, code: string) => void): () => void
 
   /**
    * Applies committed commands in order and returns one result for each, in the same order. The

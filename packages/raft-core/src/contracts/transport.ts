@@ -46,6 +46,12 @@ export interface Transport extends AsyncDisposable {
   isRunningAt?(address: string): Promise<boolean>
 
   /**
+   * Returns the seconds until the transport's certificate or one of its issuers expires, or null if
+   * unknown. The node reports the value as a metric. It is negative after the expiry.
+   */
+  certificateExpirySeconds?(): number | null
+
+  /**
    * Starts listening and delivers incoming messages to `handlers`. Resolves when peers can reach
    * this node. Rejects if listening fails, for example because the address is in use. The transport
    * must also reject a second call, and a call after disposal.

@@ -8,6 +8,7 @@ import type { StartedNode, StartOptions } from '../node/node.ts'
 import type { RecoveryOptions } from '../node/offline/recover-cluster.ts'
 import type { Waiting } from '../node/requests.ts'
 import type { NodeId, Peer } from '../types.ts'
+import type { OnWarning } from '../warnings.ts'
 
 /** The application's object for a running group, such as the result of `startKvStore`. */
 export interface HostedGroup {
@@ -44,8 +45,8 @@ export interface GroupHostOptions<Group extends HostedGroup> extends Pick<
    * It is retried until it succeeds, also after a crash, so it must tolerate missing files.
    */
   deleteState?(name: string): unknown
-  /** Receives warnings, each of which names its group, if any. Default: `process.emitWarning`. */
-  readonly onWarning?: ((message: string) => void) | undefined
+  /** Receives warnings, each of which names its group, if any. Default: a process warning. */
+  readonly onWarning?: OnWarning | undefined
   /**
    * Declares that the directory is an old copy. Its replicas do not serve until the hosts have rebuilt
    * each group from its most recent copy, and writes that no copy has are lost. Pass a label for this

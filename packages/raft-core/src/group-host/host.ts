@@ -105,7 +105,10 @@ export class Host<Group extends HostedGroup> implements HostContext<Group> {
       await this.#checkNotCopy(groups)
       rollbacks.address = this.#peers.length > 1 ? this.#self.address : undefined
       if (rollbacks.isOldCopy)
-        this.warn(this.options.allowRollback === true ? REBUILDS_ALWAYS : REBUILDS)
+        this.warn(
+          this.options.allowRollback === true ? REBUILDS_ALWAYS : REBUILDS,
+          'HOST_ROLLED_BACK',
+        )
       // The label must not be stored before every replica is known as an old copy.
       await this.replicas.prepare(rollbacks)
       this.#isPrepared = true
@@ -171,7 +174,7 @@ export class Host<Group extends HostedGroup> implements HostContext<Group> {
   }
 
   onFailure(message: string): void {
-    this.shared.limitWarning('failure', message, this.warn)
+    this.shared.limitWarning(this.warn, message, 'GROUP_FAILED')
     this.checkDirectory()
   }
 
@@ -203,7 +206,7 @@ export class Host<Group extends HostedGroup> implements HostContext<Group> {
         'If a separate system was started from copies, stop that system, and give it another cluster name. ' +
         'Otherwise, if the process does not come up in status().peers, start the copy with a new allowRollback label'
       // The envelopes of a process and of its copy can alternate.
-      this.shared.limitWarning('copy', message, this.warn)
+      this.shared.limitWarning(this.warn, message, 'HOST_ROLLED_BACK')
     }
     return isAdmitted
   }
@@ -253,7 +256,10 @@ export class Host<Group extends HostedGroup> implements HostContext<Group> {
   #onError(name: string, error: unknown): void {
     this.checkDirectory()
     if (!this.signal.aborted)
-      this.warn(inGroup(name, `a background task failed, and will be retried: ${String(error)}`))
+      this.warn(
+        inGroup(name, `a background task failed, and will be retried: ${String(error)}`),
+        'GROUP_FAILED',
+      )
   }
 
   #stopAfterRollback(): void {
@@ -268,7 +274,7 @@ export class Host<Group extends HostedGroup> implements HostContext<Group> {
     this.#closing = Promise.resolve().then(() => this.#release(cause))
     this.#stopping.abort(new RaftError('STOPPED', message, cause ? { cause } : {}))
     this.#stopChecks()
-    if (cause !== null) this.warn(message)
+    if (cause !== null) this.warn(message, 'NODE_STOPPED')
   }
 
   async #release(cause: Error | null): Promise<void> {

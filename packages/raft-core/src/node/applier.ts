@@ -8,7 +8,6 @@ import type { Raft } from '../protocol/raft.ts'
 import type { Entry, LogIndex, Term } from '../types.ts'
 import type { Warn } from '../warnings.ts'
 import { DURATION, type MetricRecorder } from './metrics/recorder.ts'
-import type { Report } from './warnings/node-warnings.ts'
 import type { Proposals } from './proposals/proposals.ts'
 import type { StateSnapshots } from './snapshots/state-snapshots.ts'
 
@@ -50,8 +49,7 @@ export class Applier<Result> {
     readonly storage: Storage
     readonly stateMachine: Pick<StateMachine<Result>, 'apply'>
     readonly snapshots: Snapshots
-    readonly onSnapshotFailure: Warn
-    readonly report: Report
+    readonly report: Warn
     readonly proposals: Proposals<Result>
     readonly options: Pick<NodeOptions, 'maxApplyBytes'>
     readonly environment: Environment
@@ -65,8 +63,8 @@ export class Applier<Result> {
     this.#options = parts.options
     this.#environment = parts.environment
     this.#recorder = parts.recorder
-    this.#warn = parts.onSnapshotFailure
-    this.#monitor = new ApplyMonitor(parts.stateMachine, parts.report.bind(null, 'state-machine'))
+    this.#warn = parts.report
+    this.#monitor = new ApplyMonitor(parts.stateMachine, parts.report)
     this.#appliedTerm = parts.raft.termAt(parts.raft.appliedIndex)
     this.#changedIndex = parts.raft.appliedIndex
   }
@@ -158,6 +156,7 @@ export class Applier<Result> {
           `the snapshot of entry ${index} contains commands up to entry ${includedIndex}, which ` +
             'the node does not apply again. Backups of this state machine may be unusable: start ' +
             'the read before snapshot returns, or in prepareSnapshot',
+          'STATE_MACHINE_MISTAKE',
         )
     }
   }

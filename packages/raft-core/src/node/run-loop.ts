@@ -27,6 +27,7 @@ import type { Warn } from '../warnings.ts'
 import { Addresses, hasAddress } from './members/addresses.ts'
 import { Applier } from './applier.ts'
 import { Backups } from './backup/backups.ts'
+import { certificateMetrics } from './metrics/certificate-metrics.ts'
 import { CommandCopier } from './proposals/command-copier.ts'
 import { ConflictWarnings } from './warnings/conflict-warnings.ts'
 import { validateConsistency } from './consistency.ts'
@@ -157,7 +158,7 @@ export class RunLoop<Result> {
       end: (refusal) => this.#end(refusal),
       failure: (cause) => {
         // A group host reports the failure itself, and restarts the node.
-        if (!isHosted) report('failure', describeFailure(raft.id, cause))
+        if (!isHosted) report(describeFailure(raft.id, cause), 'NODE_STOPPED')
         trace?.({ type: 'node-failed', node: raft.id, term: raft.term, cause })
       },
     })
@@ -247,7 +248,7 @@ export class RunLoop<Result> {
   /** Returns whether the message has a sender, and warns about the first that has none. */
   #checkSender(message: Message): boolean {
     if (hasSender(message)) return true
-    if (!this.#hasReportedMissingSender) this.#warn(MISSING_SENDER)
+    if (!this.#hasReportedMissingSender) this.#warn(MISSING_SENDER, 'TRANSPORT_MISTAKE')
     this.#hasReportedMissingSender = true
     return false
   }
@@ -333,6 +334,7 @@ export class RunLoop<Result> {
       ...statusMetrics(this.status()),
       ...this.#recorder.toMetrics(),
       ...storageMetrics(this.#storage),
+      ...certificateMetrics(this.#transport),
     ]
   }
 
@@ -384,6 +386,7 @@ export class RunLoop<Result> {
     } catch (error) {
       this.#warn(
         `node ${this.#raft.id} could not save its commit index while closing (${String(error)}). No write is lost, but after a restart its local reads may be older until it reaches a leader`,
+        'COMMIT_INDEX_NOT_SAVED',
       )
     }
   }
@@ -691,7 +694,7 @@ export class RunLoop<Result> {
 
 function describeFailure(id: NodeId, cause: unknown): string {
   const advice = rejectionOf(cause) ? '' : ' Fix the cause, and restart the process.'
-  return `node ${id} has stopped (${String(cause)}).${advice} To exit on a failure, await node.stopped`
+  return `node ${id} has stopped (${String(cause)}).${advice} To exit on a failure, throw the error with which node.stopped resolves`
 }
 
 /**

@@ -23,6 +23,8 @@ const BLOCKED_TIMEOUTS = 3
  * Otherwise it could be re-elected, because it has the longest log.
  */
 const CAMPAIGN_DELAY_TIMEOUTS = 3
+/** A blocked follower is silent whenever its connections are reopened, but not for this many election timeouts. */
+const RECONNECT_TIMEOUTS = 5
 
 /**
  * Records that the transport lost messages to a follower that is waiting for entries. Followers
@@ -50,6 +52,12 @@ export function stepDownIfBlocked(raft: RaftState): boolean {
   becomeFollower(raft, raft.term, null)
   raft.electionTimeout += CAMPAIGN_DELAY_TIMEOUTS * raft.options.electionTicks
   return true
+}
+
+/** Whether a running follower receives no entries. The leader stays, if a majority still does. */
+export function hasBlockedFollower(raft: RaftState): boolean {
+  const maxSilentTicks = RECONNECT_TIMEOUTS * raft.options.electionTicks
+  return raft.peers.some((peer) => isBlocked(raft, peer) && peer.silentTicks < maxSilentTicks)
 }
 
 function isBlocked({ options }: RaftState, { losses }: Progress): boolean {

@@ -252,7 +252,7 @@ export class Dispatcher implements TransportHandlers {
   #warnOnce(peer: NodeId, reason: string): void {
     if (this.#warned.has(peer) || this.#warned.size >= MAX_REMEMBERED) return
     this.#warned.add(peer)
-    this.#warn(`messages from ${JSON.stringify(peer)} are dropped: ${reason}`)
+    this.#warn(`messages from ${JSON.stringify(peer)} are dropped: ${reason}`, 'MESSAGE_DROPPED')
   }
 }
 

@@ -1,5 +1,5 @@
 /** Runs many Raft groups over one transport. */
-import { guardCallback, warnOfFailure } from '../callbacks.ts'
+import { guardCallback, warnThrough } from '../callbacks.ts'
 import { checkMethods, checkObject, checkOptional } from '../checks.ts'
 import type { Closable } from '../contracts/closable.ts'
 import type { Transport } from '../contracts/transport.ts'
@@ -11,7 +11,7 @@ import { SharedBudget, type SharedBudgets } from '../node/proposals/shared-budge
 import type { NodeOptions } from '../options.ts'
 import { resolveNumbers } from '../transport/options.ts'
 import type { AllowUndefined, NodeId, Peer } from '../types.ts'
-import { emitWarning, type Warn, warningLimit, warnUnknownOptions } from '../warnings.ts'
+import { type OnWarning, type Warn, warningLimit, warnUnknownOptions } from '../warnings.ts'
 import { Dispatcher, type Listener, type StoppedGroup } from './dispatcher.ts'
 import { GroupTransport, type SharedState } from './group-transport.ts'
 import { Links } from './links.ts'
@@ -48,8 +48,8 @@ export interface SharedTransportOptions {
   readonly maxInflightBytes?: number
   /** Source of time and scheduling. Defaults to the system environment. */
   readonly environment?: Environment | undefined
-  /** Receives warnings, such as about a peer that runs no groups. Default: `process.emitWarning`. */
-  readonly onWarning?: ((message: string) => void) | undefined
+  /** Receives warnings, such as about a peer that runs no groups. Default: a process warning. */
+  readonly onWarning?: OnWarning | undefined
 }
 
 /** One transport that carries the messages of many Raft groups. */
@@ -119,10 +119,10 @@ export function sharedTransport(
   checkMethods('transport', transport, ['start', 'setPeers', 'send', 'sendSnapshot'])
   checkObject('options', options)
   checkOptional(options, { onStoppedGroup: 'function', onWarning: 'function' })
-  const warn = guardCallback(options.onWarning ?? emitWarning, warnOfFailure('onWarning'))
+  const warn = warnThrough(options.onWarning)
   warnUnknownOptions('sharedTransport', options, OPTIONS, warn)
   const onStopped = guardCallback(options.onStoppedGroup ?? (() => {}), (error) =>
-    warn(`the onStoppedGroup callback failed: ${String(error)}`),
+    warn(`the onStoppedGroup callback failed: ${String(error)}`, 'CALLBACK_FAILED'),
   )
   const onContact: Listener['onContact'] = ({ name, from, mayCreate, generation }) => {
     if (generation === 0) onStopped({ name, from, mayCreate })

@@ -1,5 +1,6 @@
 import type { Environment } from '../environment.ts'
 import type { NodeId, Peer } from '../types.ts'
+import type { WarningCode } from '../warning-codes.ts'
 import { OUTAGE_MS, quote, type Warn } from '../warnings.ts'
 
 /** A moving member can be rejected briefly. With the default backoff, these attempts take two seconds. */
@@ -10,8 +11,9 @@ const REJECTED_CALLS = 20
 const HANDSHAKE_REJECTED = 'HANDSHAKE_REJECTED'
 /** Node's codes for failed TLS handshakes, and OpenSSL's for invalid certificates. */
 const TLS_CODE = /^ERR_SSL_|^EPROTO$|CERT|CRL|^UNABLE_TO_|^INVALID_(?:CA|PURPOSE)$/
-const CHECK_OPTIONS =
-  'Check the ids and addresses, and that all members use the same transport, cluster name and CA'
+/** Every release rejects a call for another id or cluster in these words. The wire has no codes. */
+const WRONG_NODE = /\bwrong node: /
+const WRONG_CLUSTER = /\bwrong cluster: /
 
 /**
  * Creates the error for a handshake that one side has rejected.
@@ -40,13 +42,22 @@ function isRejection(reason: unknown): boolean {
   return code === HANDSHAKE_REJECTED || TLS_CODE.test(String(code))
 }
 
-type Problem = 'rejected' | 'unreachable' | 'dropped'
+function adviceFor(reason: string): [advice: string, code: WarningCode] {
+  if (WRONG_NODE.test(reason))
+    return [
+      'If that node replaces the member, call replaceMember. Otherwise, correct the address',
+      'ADDRESS_TAKEN',
+    ]
+  if (WRONG_CLUSTER.test(reason))
+    return ['Check the address, and that all members have the same cluster name', 'PEER_REJECTED']
+  return ["Check both members' certificates and transport options", 'PEER_REJECTED']
+}
 
 /** The failures since a peer last connected. */
 interface Failures {
   sinceMs?: number
   rejections: number
-  readonly reported: Set<Problem>
+  readonly reported: Set<WarningCode>
 }
 
 /**
@@ -59,6 +70,7 @@ export class ConnectionWarnings {
   readonly #warn: Warn
   #peers = new Map<NodeId, Failures>()
   #rejectedCalls = 0
+  #isHeard: (peer: NodeId) => boolean = () => false
 
   constructor(id: NodeId, clock: Pick<Environment, 'now'>, warn: Warn) {
     this.#id = id
@@ -66,7 +78,9 @@ export class ConnectionWarnings {
     this.#warn = warn
   }
 
-  setPeers(members: readonly Peer[]): void {
+  /** `isHeard` returns whether a member has an open connection to this node. */
+  setPeers(members: readonly Peer[], isHeard?: (peer: NodeId) => boolean): void {
+    if (isHeard !== undefined) this.#isHeard = isHeard
     this.#peers = new Map(members.map(({ id }) => [id, this.#peers.get(id) ?? noFailures()]))
   }
 
@@ -78,16 +92,19 @@ export class ConnectionWarnings {
 
   failed({ id, address }: Peer, reason: unknown): void {
     const failures = this.#peers.get(id)
-    if (failures === undefined || failures.reported.has('rejected')) return
+    if (failures === undefined || failures.reported.has('PEER_REJECTED')) return
     failures.sinceMs ??= this.#clock.now()
     if (isRejection(reason)) failures.rejections += 1
     const problem = `cannot connect to ${quote(id)} at ${quote(address)} (${quote(reason)})`
-    if (failures.rejections >= REJECTED_ATTEMPTS)
-      this.#report(id, 'rejected', `${problem}. ${CHECK_OPTIONS}`)
-    else if (this.#clock.now() - failures.sinceMs >= OUTAGE_MS)
+    if (isRejection(reason) && failures.rejections >= REJECTED_ATTEMPTS) {
+      const [advice, code] = adviceFor(String(reason))
+      this.#report(id, code, `${problem}. ${advice}`)
+      if (code === 'PEER_REJECTED') return
+    }
+    if (this.#clock.now() - failures.sinceMs >= OUTAGE_MS)
       this.#report(
         id,
-        'unreachable',
+        'PEER_UNREACHABLE',
         `${problem}, and has tried for ${OUTAGE_MS / 60_000} minutes. Start that member, check the network, or replace it`,
       )
   }
@@ -95,7 +112,7 @@ export class ConnectionWarnings {
   droppedMessage(peer: NodeId, why: string): void {
     this.#report(
       peer,
-      'dropped',
+      'MESSAGE_DROPPED',
       `cannot send a message to ${quote(peer)} (${why}). Check the transport's maxMessageBytes`,
     )
   }
@@ -105,18 +122,22 @@ export class ConnectionWarnings {
     // A mistake usually affects both directions, and the outbound warning can name the peer.
     if (!isRejection(reason) || [...this.#peers.values()].some(({ rejections }) => rejections > 0))
       return
+    // If every member is connected, the caller is a stranger, such as a port scanner.
+    const others = [...this.#peers.keys()].filter((id) => id !== this.#id)
+    if (others.length > 0 && others.every(this.#isHeard)) return
     this.#rejectedCalls += 1
     if (this.#rejectedCalls !== REJECTED_CALLS) return
     this.#warn(
       `node ${this.#id} keeps rejecting connections, most recently from ${remote} (${quote(reason)}). If the caller is a member, check its certificate and transport options`,
+      'CALLER_REJECTED',
     )
   }
 
-  #report(peer: NodeId, kind: Problem, message: string): void {
+  #report(peer: NodeId, code: WarningCode, message: string): void {
     const reported = this.#peers.get(peer)?.reported
-    if (reported === undefined || reported.has(kind)) return
-    reported.add(kind)
-    this.#warn(`node ${this.#id} ${message}`)
+    if (reported === undefined || reported.has(code)) return
+    reported.add(code)
+    this.#warn(`node ${this.#id} ${message}`, code)
   }
 }
 

@@ -70,7 +70,7 @@ export class HostLookups {
 
   #forgetOldest(newName: string): void {
     for (const [name, { running }] of this.#hosts)
-      if (running === null) return void this.#hosts.delete(name)
+      if (running === null && this.#hosts.delete(name)) return
     throw new Error(`cannot look up ${newName}, because ${MAX_NAMES} other lookups are running`)
   }
 
@@ -88,12 +88,12 @@ export class HostLookups {
 
   #start(name: string, host: Host): Lookup {
     const finished = this.#update(name, host)
-    const finishedOrSlow = new Promise<void>((resolve) => {
+    const finishedOrSlow = new Promise<void>((resolve, reject) => {
       const cancel = runAfter(this.#clock, SLOW_MS, () => {
         host.isSlow = true
         resolve()
       })
-      void finished.then(cancel).then(resolve)
+      finished.finally(cancel).then(resolve, reject)
     })
     return { finished, finishedOrSlow }
   }

@@ -14,6 +14,7 @@ export { type Address, formatAddress, formatPlace, parseAddress, type Place } fr
 export { isBulkMessage } from './bulk.ts'
 export { explainTlsError, guardHttpHandler } from './callbacks.ts'
 export type { Caller, CallerHandlers } from './caller-verifier.ts'
+export { CertificateExpiry } from './certificate-expiry.ts'
 export { ConnectionLimit, type InboundSocket } from './connection-limit.ts'
 export { handshakeError, tlsFailure } from './connection-warnings.ts'
 export { type PeerReports, Reconnector } from './reconnector.ts'

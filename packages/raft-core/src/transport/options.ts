@@ -1,10 +1,10 @@
 /** The shared options of network transports, with their defaults. */
-import { guardCallback, warnOfFailure } from '../callbacks.ts'
+import { guardCallback, warnOfFailure, warnThrough } from '../callbacks.ts'
 import { checkObject, checkOptional, checkString } from '../checks.ts'
 import { systemEnvironment } from '../environment.ts'
 import type { TransportEvent } from '../trace.ts'
 import type { NodeId } from '../types.ts'
-import { emitWarning, warnUnknownOptions } from '../warnings.ts'
+import { type OnWarning, type Warn, warnUnknownOptions } from '../warnings.ts'
 import { ConnectionWarnings } from './connection-warnings.ts'
 import { type Listening, type ListeningPlace, placesToListen } from './places.ts'
 
@@ -29,11 +29,13 @@ export interface NetworkTransportOptions<Tls extends object> {
    * inbound connections. Without this option, `tls` applies to all connections.
    */
   readonly mixed?: { readonly listen: 'plain' | 'tls' }
-  /**
-   * Called synchronously with every event. Its first failure becomes a process warning. Without it,
-   * persistent connection problems become process warnings.
-   */
+  /** Called synchronously with every event. Its first failure becomes a process warning. */
   readonly trace?: (event: TransportEvent) => void
+  /**
+   * Receives warnings, such as about a lasting connection problem or an expiring certificate. Default:
+   * a process warning.
+   */
+  readonly onWarning?: OnWarning
   /**
    * The maximum size of a message, in bytes; larger ones are neither sent nor accepted. Default 64
    * MiB.
@@ -63,17 +65,15 @@ export interface NetworkTransportOptions<Tls extends object> {
 }
 
 export interface ResolvedNetworkOptions<Tls extends object> extends Required<
-  Omit<NetworkTransportOptions<Tls>, 'listen' | 'tls' | 'mixed'>
+  Omit<NetworkTransportOptions<Tls>, 'listen' | 'tls' | 'mixed' | 'onWarning'>
 > {
   readonly listen: readonly ListeningPlace[]
   /** The current TLS options, or null if TLS is disabled. Updated by `renewTls`. */
   tls: Tls | null
   readonly mixed: { readonly listen: 'plain' | 'tls' } | null
-  /**
-   * Omitted if the application receives the events through `trace`.
-   *
-   * @internal
-   */
+  /** @internal */
+  readonly warn?: Warn
+  /** @internal */
   readonly warnings?: Pick<ConnectionWarnings, keyof ConnectionWarnings>
 }
 
@@ -95,6 +95,7 @@ export const NETWORK_OPTIONS: readonly (keyof NetworkTransportOptions<object>)[]
   'tls',
   'mixed',
   'trace',
+  'onWarning',
   ...(Object.keys(NUMBERS) as (keyof typeof NUMBERS)[]),
 ]
 
@@ -110,7 +111,7 @@ export function resolveNetworkOptions<Tls extends object>(
 ): ResolvedNetworkOptions<Tls> {
   checkObject('options', options)
   checkNames(options)
-  checkOptional(options, { trace: 'function' })
+  checkOptional(options, { trace: 'function', onWarning: 'function' })
   const { id, cluster, tls = null, mixed = null } = options
   const trace = guardCallback(options.trace ?? ((): void => {}), warnOfFailure('trace'))
   if (tls !== null) checkObject('tls', tls)
@@ -122,9 +123,9 @@ export function resolveNetworkOptions<Tls extends object>(
   const numbers = resolveNumbers(options, NUMBERS)
   if (numbers.maxReconnectMs < numbers.minReconnectMs)
     throw new RangeError('maxReconnectMs must not be less than minReconnectMs')
-  const resolved = { id, cluster, listen, tls, mixed, trace, ...numbers }
-  if (options.trace) return resolved
-  return { ...resolved, warnings: new ConnectionWarnings(id, systemEnvironment(), emitWarning) }
+  const warn = warnThrough(options.onWarning)
+  const warnings = new ConnectionWarnings(id, systemEnvironment(), warn)
+  return { id, cluster, listen, tls, mixed, trace, warn, warnings, ...numbers }
 }
 
 /** Applies defaults to numeric options. Throws a RangeError that names the invalid option. */

@@ -7,8 +7,9 @@ import { RaftError } from '../errors.ts'
 import type { InstallSnapshot, Message } from '../messages.ts'
 import type { NodeId, Peer } from '../types.ts'
 import { AbortScope } from '../waiting.ts'
-import { emitWarning } from '../warnings.ts'
+import { emitWarning, type Warn } from '../warnings.ts'
 import { type Caller, type CallerHandlers, CallerVerifier } from './caller-verifier.ts'
+import { CertificateExpiry } from './certificate-expiry.ts'
 import { type CallSelf, DuplicateProbe } from './duplicate-probe.ts'
 import type { NetworkTransport } from './network-transport.ts'
 import type { ResolvedNetworkOptions } from './options.ts'
@@ -20,6 +21,7 @@ import {
   findTlsMistake,
   inboundTls,
   mergeTls,
+  outboundTls,
   type PeerTls,
 } from './tls-options.ts'
 
@@ -129,7 +131,9 @@ export function peerTransport<Tls extends PeerTls>(
 class PeerTransport<Tls extends PeerTls> implements NetworkTransport<Tls> {
   readonly #options: ResolvedNetworkOptions<Tls>
   readonly #wire: Wire<Tls>
+  readonly #warn: Warn
   readonly #callers: CallerVerifier
+  readonly #expiry: CertificateExpiry
   readonly #duplicates: DuplicateProbe | undefined
   readonly #links = new Map<NodeId, WireLink>()
   /** Peers with a snapshot transfer in progress. */
@@ -143,13 +147,15 @@ class PeerTransport<Tls extends PeerTls> implements NetworkTransport<Tls> {
   constructor(options: ResolvedNetworkOptions<Tls>, wire: Wire<Tls>) {
     this.#options = options
     this.#wire = wire
+    this.#warn = options.warn ?? emitWarning
     checkTlsTypes(options.tls ?? {})
     const mistake = findTlsMistake(options)
-    if (mistake !== null) emitWarning(mistake)
+    if (mistake !== null) this.#warn(mistake, 'TLS_OPTION')
     const isConnected = (peer: NodeId): boolean =>
       this.#links.get(peer)?.reconnector.isConnected ?? false
     const clock = systemEnvironment()
     this.#callers = new CallerVerifier({ options, isConnected, clock })
+    this.#expiry = new CertificateExpiry(`node ${options.id}`, clock, this.#warn)
     this.#duplicates =
       wire.callSelf && new DuplicateProbe(wire.callSelf, clock, this.#stopped.signal)
   }
@@ -164,6 +170,10 @@ class PeerTransport<Tls extends PeerTls> implements NetworkTransport<Tls> {
 
   async isRunningAt(address: string): Promise<boolean> {
     return (await this.#duplicates?.finds(address)) ?? false
+  }
+
+  certificateExpirySeconds(): number | null {
+    return this.#expiry.remainingSeconds()
   }
 
   async start(handlers: TransportHandlers): Promise<void> {
@@ -186,6 +196,7 @@ class PeerTransport<Tls extends PeerTls> implements NetworkTransport<Tls> {
     if (signal.aborted) await inbound.close(signal.reason)
     signal.throwIfAborted()
     for (const link of this.#links.values()) link.reconnector.open()
+    this.#watchCertificates()
   }
 
   address(): string {
@@ -203,13 +214,14 @@ class PeerTransport<Tls extends PeerTls> implements NetworkTransport<Tls> {
     this.#wire.checkTls(tls)
     this.#inbound?.setSecureContext(inboundTls(tls))
     this.#options.tls = tls
+    if (this.#inbound !== null && !this.#stopped.signal.aborted) this.#watchCertificates()
   }
 
   setPeers(peers: readonly Peer[], untrusted: readonly NodeId[] = []): void {
     if (this.#stopped.signal.aborted) return
     const members = peers.filter(({ id }) => !untrusted.includes(id))
     this.#callers.setPeers(members)
-    this.#options.warnings?.setPeers(members)
+    this.#options.warnings?.setPeers(members, (id) => this.#inbound?.isHeard(id) ?? false)
     for (const peer of members) this.#checkAddress(peer)
     const wanted = new Map(peers.map(({ id, address }) => [id, address]))
     wanted.delete(this.#options.id)
@@ -265,9 +277,15 @@ class PeerTransport<Tls extends PeerTls> implements NetworkTransport<Tls> {
   async #dispose(): Promise<void> {
     const why = new RaftError('STOPPED', 'the transport was disposed')
     this.#stopped.abort(why)
+    this.#expiry.close()
     for (const link of this.#links.values()) link.close(why)
     this.#links.clear()
     await this.#inbound?.close(why)
+  }
+
+  #watchCertificates(): void {
+    const { tls } = this.#options
+    if (tls !== null) this.#expiry.watch([inboundTls(tls), outboundTls(tls)])
   }
 
   /** Warns about a new address that can never work. */
@@ -276,7 +294,7 @@ class PeerTransport<Tls extends PeerTls> implements NetworkTransport<Tls> {
     try {
       if (address !== '') for (const each of address.split(',')) placeToCall(each, this.#options)
     } catch (error) {
-      emitWarning(`cannot connect to node ${id}: ${(error as Error).message}`)
+      this.#warn(`cannot connect to node ${id}: ${(error as Error).message}`, 'INVALID_ADDRESS')
     }
   }
 

@@ -17,7 +17,7 @@ export interface PeerSocketOptions {
   lookup(
     name: string,
     options: { readonly all?: boolean | undefined },
-    done: (error: Error | null, found: string | HostAddress[], family?: number) => void,
+    onResult: (error: Error | null, found: string | HostAddress[], family?: number) => void,
   ): void
 }
 
@@ -33,13 +33,13 @@ export function peerSocketOptions(timeoutMs: number): PeerSocketOptions {
       net.getDefaultAutoSelectFamilyAttemptTimeout(),
       Math.min(ATTEMPT_MS, Math.floor(timeoutMs / 3)),
     ),
-    lookup(name, { all }, done) {
+    lookup(name, { all }, onResult) {
       const respond = (found: readonly HostAddress[]): void => {
         const [first] = found
-        if (all === true || first === undefined) done(null, [...found])
-        else done(null, first.address, first.family)
+        if (all === true || first === undefined) onResult(null, [...found])
+        else onResult(null, first.address, first.family)
       }
-      lookUpHost(name).then(respond, (error: Error) => done(error, []))
+      lookUpHost(name).then(respond, (error: Error) => onResult(error, []))
     },
   }
 }

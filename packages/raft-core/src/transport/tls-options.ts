@@ -46,7 +46,10 @@ export function checkTlsTypes(tls: PeerTls): void {
   warnUnknownTlsOptions('tls.whenCalling', tls.whenCalling ?? {})
   for (const name of PEM_OPTIONS)
     if ([tls[name]].flat().some(isNotPem))
-      emitWarning(`tls.${name} is not in PEM format: pass the contents of the file, not its path`)
+      emitWarning(
+        `tls.${name} is not in PEM format: pass the contents of the file, not its path`,
+        'TLS_OPTION',
+      )
 }
 
 /** Throws a TypeError if a renewal would replace a working key, certificate or CA with nothing. */

@@ -93,6 +93,21 @@ test('a leader whose followers are as slow as itself stays, and warns once', asy
   expect(world.at('b').warnings).toEqual([])
 })
 
+test.each([
+  ['entries', ['append-entries'], once(/with heartbeats, but not with entries/)],
+  ['all messages', ['append-entries', 'heartbeat'], []],
+])('a follower that stops receiving %s causes these warnings', async (_, lostTypes, expected) => {
+  await using world = await World.of(['a', 'b', 'c'], { tickMs: 400 })
+  for (let tick = 0; tick < 150; tick++) {
+    const lost = tick < 35 ? ['append-entries'] : lostTypes
+    world.loses = ({ to, type }) => to === 'c' && lost.includes(type)
+    if (tick === 0) await write(world)
+    world.receiver('a').onUnreachable('c')
+    await world.tick()
+  }
+  expect(world.at('a').warnings).toEqual(expected)
+})
+
 test('a long time without a leader is reported once', async () => {
   await using world = await World.of(['a', 'b', 'c'], SLOW_TICKS)
   world.isolate('c')

@@ -9,7 +9,9 @@ const REJECTED = handshakeError('wrong\ncluster')
 function setUp() {
   let nowMs = 0
   const messages: string[] = []
-  const warnings = new ConnectionWarnings('a', { now: () => nowMs }, (text) => messages.push(text))
+  const warnings = new ConnectionWarnings('a', { now: () => nowMs }, (text, code) =>
+    messages.push(`${code} ${text}`),
+  )
   warnings.setPeers([PEER])
   /** Runs an action once a second, and returns the new warnings. */
   function repeat(seconds: number, action: () => void): string[] {
@@ -45,6 +47,28 @@ test('a mistake that affects both directions is not also reported for the caller
   const { warnings, repeat } = setUp()
   warnings.failed(PEER, REJECTED)
   expect(repeat(500, () => warnings.rejectedCaller('b:2', REJECTED))).toEqual([])
+})
+
+test('a stranger causes no warning while every member is connected', () => {
+  const { warnings, repeat } = setUp()
+  let heard = ['b', 'c']
+  const members = ['a', ...heard].map((id) => ({ id, address: `${id}:1` }))
+  warnings.setPeers(members, (id) => heard.includes(id))
+  const scan = () => warnings.rejectedCaller('x:1', REJECTED)
+  expect(repeat(500, scan)).toEqual([])
+  heard = ['b']
+  expect(repeat(500, scan)).toEqual([expect.stringMatching(/^CALLER_REJECTED/)])
+})
+
+test.each([
+  ['refused: wrong node: this is d', [/^ADDRESS_TAKEN .*replaceMember/, /^PEER_UNREACHABLE/]],
+  ['refused: wrong cluster: node a belongs to x', [/^PEER_REJECTED .*same cluster name$/]],
+  ['invalid certificate', [/^PEER_REJECTED .*certificates and transport options$/]],
+])('the rejection "%s" has its own advice', (why, patterns) => {
+  const { warnings, repeat } = setUp()
+  expect(repeat(400, () => warnings.failed(PEER, handshakeError(why)))).toEqual(
+    patterns.map((pattern) => expect.stringMatching(pattern)),
+  )
 })
 
 test('dropped messages are reported once', () => {

@@ -19,6 +19,7 @@ function start() {
     virtualTime(),
   )
   return {
+    request: (name: string): void => void lookups.find(name).catch(() => {}),
     /** Resolves with the first address, or the code of the error. */
     find: (name: string): Promise<unknown> =>
       lookups.find(name).then(
@@ -35,7 +36,7 @@ function start() {
 
 async function startWithKnownName() {
   const resolver = start()
-  void resolver.find('a')
+  resolver.request('a')
   await resolver.respond(at('old'))
   return resolver
 }
@@ -83,7 +84,7 @@ describe('names whose lookups hang', () => {
   async function startWithSlowNames() {
     const resolver = start()
     for (const name of 'abc') {
-      void resolver.find(name)
+      resolver.request(name)
       await pass(20_000)
       await resolver.respond('EAI_AGAIN')
     }
@@ -91,12 +92,12 @@ describe('names whose lookups hang', () => {
   }
 
   test('take turns, one at a time', async () => {
-    const { find, running, respond } = await startWithSlowNames()
+    const { request, running, respond } = await startWithSlowNames()
     const turns: string[] = []
     for (let round = 0; round < 6; round++) {
       for (let attempt = 0; attempt < 4; attempt++) {
         await pass(5_000)
-        for (const name of 'abc') void find(name)
+        for (const name of 'abc') request(name)
       }
       turns.push(running().join())
       await respond('EAI_AGAIN')
@@ -105,35 +106,35 @@ describe('names whose lookups hang', () => {
   })
 
   test('fail with their last error while they wait, and do not delay other names', async () => {
-    const { find, running } = await startWithSlowNames()
-    void find('a')
+    const { find, request, running } = await startWithSlowNames()
+    request('a')
     expect(await find('b')).toBe('EAI_AGAIN')
-    void find('new')
+    request('new')
     expect(running()).toEqual(['a', 'new'])
   })
 
   test('do not wait for a name that is no longer requested', async () => {
-    const { find, running } = await startWithSlowNames()
-    void find('c')
+    const { request, running } = await startWithSlowNames()
+    request('c')
     expect(running()).toEqual(['c'])
   })
 
   test('stop taking turns after a prompt result', async () => {
-    const { find, running, respond } = await startWithSlowNames()
-    void find('a')
+    const { request, running, respond } = await startWithSlowNames()
+    request('a')
     await respond(at('new'))
     await pass(1_000)
-    for (const name of 'ba') void find(name)
+    for (const name of 'ba') request(name)
     await respond(at('new'))
-    for (const name of 'abc') void find(name)
+    for (const name of 'abc') request(name)
     expect(running()).toEqual(['a', 'b', 'c'])
   })
 
   test('count as slow before their first lookup ends', async () => {
-    const { find, running } = await startWithSlowNames()
-    void find('new')
+    const { request, running } = await startWithSlowNames()
+    request('new')
     await pass(500)
-    void find('a')
+    request('a')
     expect(running()).toEqual(['new'])
   })
 })
@@ -142,8 +143,8 @@ describe('with 1,024 names', () => {
   const names = Array.from({ length: 1_024 }, (_, number) => String(number))
 
   test('the least recently requested one is forgotten', async () => {
-    const { find, respond } = start()
-    for (const name of [...names, '0']) void find(name)
+    const { find, request, respond } = start()
+    for (const name of [...names, '0']) request(name)
     await respond(at('old'))
     const found = ['new', '0', '2', '1'].map(find)
     await respond('EAI_AGAIN')
@@ -151,8 +152,8 @@ describe('with 1,024 names', () => {
   })
 
   test('another name is rejected while all lookups run', async () => {
-    const { find } = start()
-    for (const name of names) void find(name)
+    const { find, request } = start()
+    for (const name of names) request(name)
     expect(await find('new')).toMatch('1024 other lookups are running')
   })
 })

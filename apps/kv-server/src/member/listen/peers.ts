@@ -6,6 +6,7 @@ import { type TcpTransport, tcpTransport } from '@coracle/transport-tcp'
 import type { Log } from '../../base/log/log.ts'
 import type { ServerConfig } from '../config/config.ts'
 import type { TlsConfig } from '../config/tls.ts'
+import { logWarnings } from '../log-warnings.ts'
 import { formatClusterName } from '../peers/origin.ts'
 import type { Security } from '../tls/security.ts'
 
@@ -34,6 +35,7 @@ export async function openTransport(
     maxConnections,
     onHttp,
     ...security.forPeers,
+    onWarning: logWarnings(log),
     trace: (event: TransportEvent) => logPeerEvent(log, event, config.peerTls),
   }
   if (config.peerTransport === 'tcp') return tcpTransport(options)

@@ -8,6 +8,7 @@ import { rm } from 'node:fs/promises'
 import { join } from 'node:path'
 import { encodeSnapshot, kvStateMachine } from '@coracle/kv-state-machine'
 import type { Storage, Stored } from '@coracle/raft-core'
+import { emitWarning } from '@coracle/raft-core/checks'
 import { retryWhileBusy } from '@coracle/raft-core/internal'
 import type { Log } from '../../base/log/log.ts'
 import { OperatorError } from '../../base/operator-error.ts'
@@ -85,7 +86,7 @@ async function snapshotHasAuth({ dataDir }: ServerConfig, storage: Storage): Pro
     await stateMachine.adopt({ signal })
     return stateMachine.auth.enabled
   } finally {
-    await remove().catch((error: Error) => process.emitWarning(error))
+    await remove().catch((error: Error) => emitWarning(error.message, 'CLEANUP_FAILED'))
   }
 }
 

@@ -8,7 +8,7 @@ import { rejectionOptions } from './replacement.ts'
 
 export interface NodeParts<Result> extends Pick<
   StartOptions<Result>,
-  'storage' | 'stateMachine' | 'trace' | 'signal' | 'onSnapshotFailure'
+  'storage' | 'stateMachine' | 'trace' | 'signal' | 'onWarning'
 > {
   readonly transport: Transport
   /** This member's new peer URLs, if they changed since the last start. */
@@ -36,8 +36,6 @@ export async function startMemberNode<Result>(
     ...(address === null ? {} : { address }),
     ...(context === null ? {} : { environment: context.environment }),
     transport: gate?.wrap(transport) ?? transport,
-    // The server reports conflicts in terms of its flags, from the trace and the bootstrap check.
-    onWarning: () => {},
     copyCommands: false,
     // Disable the node's automatic leadership transfer on shutdown. The server transfers leadership
     // earlier, while it is still serving clients.

@@ -29,6 +29,7 @@ import {
   toApiOptions,
   toPeerRequestOptions,
 } from '../listen/clients.ts'
+import { logWarnings } from '../log-warnings.ts'
 import type { StartupContext } from '../peers/context.ts'
 import { compareWith, type Comparison, differing, formatFindings } from '../peers/corruption.ts'
 import { httpPeerClient } from '../peers/peer-client.ts'
@@ -108,7 +109,7 @@ export async function startServer(config: ServerConfig, parts: ServerParts): Pro
   const stateMachine = parts.stateMachine ?? kvStateMachine()
   const metrics = {
     ...etcdMetrics({ environment }),
-    addOthers: async (own: string) => own + formatPriority(config),
+    addOthers: async (own: string) => own + formatMemberMetrics(config, parts.security),
   }
   const logEvent = logEvents(log)
   const { node, bootstrapFailure } = await startMemberNode<KvResult>(config, {
@@ -121,7 +122,7 @@ export async function startServer(config: ServerConfig, parts: ServerParts): Pro
       durable === undefined
         ? stateMachine.cooperative(environment)
         : metrics.measureStateMachine(durable),
-    onSnapshotFailure: (message) => log.warn(message),
+    onWarning: logWarnings(log),
     trace(event) {
       metrics.trace(event)
       logEvent(event)
@@ -169,13 +170,25 @@ export async function startServer(config: ServerConfig, parts: ServerParts): Pro
   }
 }
 
-function formatPriority({ leaderPriority }: ServerConfig): string {
+function formatMemberMetrics(
+  { leaderPriority }: ServerConfig,
+  security: Security | undefined,
+): string {
   return formatFamilies([
     {
       name: 'coracle_leader_priority',
       type: 'gauge',
       help: 'The --leader-priority of this member.',
       samples: [{ labels: {}, value: leaderPriority }],
+    },
+    {
+      name: 'coracle_certificate_expiry_seconds',
+      type: 'gauge',
+      help: 'Time until the certificate or one of its issuers expires.',
+      samples: (security?.expiries() ?? []).map(({ side, seconds }) => ({
+        labels: { side },
+        value: seconds,
+      })),
     },
   ])
 }

@@ -60,9 +60,9 @@ export async function checkSourceAddress(
 }
 
 function isAnyTrue(checks: readonly Promise<boolean>[]): Promise<boolean> {
-  return new Promise((resolve) => {
+  return new Promise((resolve, reject) => {
     const settled = checks.map(async (check) => (await check) && resolve(true))
-    void Promise.all(settled).then(() => resolve(false))
+    Promise.all(settled).then(() => resolve(false), reject)
   })
 }
 

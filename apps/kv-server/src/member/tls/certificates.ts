@@ -3,6 +3,8 @@ import { X509Certificate } from 'node:crypto'
 import { createSecureContext, type SecureContextOptions } from 'node:tls'
 import { fileWatcher } from '@coracle/cluster/file-watcher'
 import { trustAuthorities } from '@coracle/etcd-client'
+import { systemEnvironment } from '@coracle/raft-core'
+import { CertificateExpiry } from '@coracle/raft-core/transport'
 import {
   blameFlags,
   CertificateError,
@@ -37,6 +39,8 @@ export interface Certificates extends Disposable {
    * happen while a member waits to join. Listener errors during a reload are logged.
    */
   onRenewed(listener: (material: Material) => void): void
+  /** Returns the time until the first expiry, or null if the certificate is not verified. */
+  expirySeconds(): number | null
 }
 
 export interface CertificatesOptions {
@@ -62,7 +66,16 @@ export async function openCertificates(
   const watcher = await fileWatcher(listFiles(config))
   const initial = await readMaterial(config)
   let material = initial
-  for (const warning of material.warnings) log.warn(warning)
+  const expiry = new CertificateExpiry(
+    `TLS for ${config.side}`,
+    systemEnvironment(),
+    (message, code) => log.warn({ 'cert-file': certFile, code }, message),
+  )
+  const inspect = (): void => {
+    for (const warning of material.warnings) log.warn(warning)
+    if (selfSigned === null) expiry.watch([material.listening, material.calling])
+  }
+  inspect()
   const listeners: ((material: Material) => void)[] = []
   const polling = watcher.start({
     intervalMs,
@@ -70,7 +83,7 @@ export async function openCertificates(
       material = await readMaterial(config)
       for (const listener of listeners) listener(material)
       log.info({ side: config.side }, 'reloaded certificates')
-      for (const warning of material.warnings) log.warn(warning)
+      inspect()
     },
     onError(error) {
       const why = error instanceof Error ? error.message : String(error)
@@ -86,7 +99,11 @@ export async function openCertificates(
       listeners.push(listener)
       if (material !== initial) listener(material)
     },
-    [Symbol.dispose]: () => polling[Symbol.dispose](),
+    expirySeconds: () => expiry.remainingSeconds(),
+    [Symbol.dispose]() {
+      polling[Symbol.dispose]()
+      expiry.close()
+    },
   }
 }
 

@@ -20,6 +20,8 @@ export interface Security extends Disposable {
    * disabled.
    */
   peerRequestTls(): ConnectionOptions | null
+  /** Returns the time until the first expiry, for each side that has a certificate. */
+  expiries(): readonly { readonly side: string; readonly seconds: number }[]
   /** Applies reloaded certificates to the client API. */
   renewClients(server: Pick<EtcdServer, 'setSecureContext'>): void
   /** Applies reloaded certificates to the transport. */
@@ -74,6 +76,13 @@ class MemberSecurity implements Security {
     const { whenCalling, checkServerIdentity, servername } = peerSecurity(this.#peers)
     const named = servername === undefined ? {} : { servername }
     return { ...whenCalling, ...named, checkServerIdentity }
+  }
+
+  expiries(): ReturnType<Security['expiries']> {
+    return [this.#clients, this.#peers].flatMap((each) => {
+      const seconds = each?.expirySeconds() ?? null
+      return each === null || seconds === null ? [] : [{ side: each.config.side, seconds }]
+    })
   }
 
   renewClients(server: Pick<EtcdServer, 'setSecureContext'>): void {

@@ -5,6 +5,7 @@
 import { readdir, rename, rm } from 'node:fs/promises'
 import { join } from 'node:path'
 import type { LogIndex, StoredSnapshot } from '@coracle/raft-core'
+import { emitWarning } from '@coracle/raft-core/checks'
 import { retryWhileBusy } from '@coracle/raft-core/internal'
 import { fileStateFiles, syncDirectory } from '@coracle/storage-file'
 import type { ProgressBar } from '../../base/terminal/status-line.ts'
@@ -54,7 +55,7 @@ export async function repairState(repair: Repair): Promise<void> {
     await copyState(repair, { location, clusterId, minIndex: compacted.index })
     await adoptCopy(state)
   } finally {
-    await remove(location).catch((error: Error) => process.emitWarning(error))
+    await remove(location).catch((error: Error) => emitWarning(error.message, 'CLEANUP_FAILED'))
   }
 }
 

@@ -4,6 +4,7 @@
  */
 import { rmdir } from 'node:fs/promises'
 import { dirname, resolve } from 'node:path'
+import { emitWarning } from '@coracle/raft-core/checks'
 import { fileStateFiles, StorageError } from '@coracle/storage-file'
 import { OperatorError } from '../../base/operator-error.ts'
 import { durableDirectory } from '../../member/data-dir/durable.ts'
@@ -29,7 +30,8 @@ export async function reserveDirectory(dataDir: string): Promise<AsyncDisposable
       await lock.close()
       for (let path = location; path.length >= outermost.length; path = dirname(path))
         await rmdir(path).catch((error: NodeJS.ErrnoException) => {
-          if (error.code !== 'ENOTEMPTY' && error.code !== 'ENOENT') process.emitWarning(error)
+          if (error.code !== 'ENOTEMPTY' && error.code !== 'ENOENT')
+            emitWarning(error.message, 'CLEANUP_FAILED')
         })
     },
   }

@@ -5,7 +5,7 @@ import { type MemberContext, succeeds } from '../../member/context.ts'
 import { LazyStream } from '../../member/lazy-stream.ts'
 import { leadOperation } from '../../member/lead.ts'
 import type { RunningMember } from '../../member/member.ts'
-import { notReady, withShortages } from '../../member/monitor.ts'
+import { notReady, withDiskProblems } from '../../member/monitor.ts'
 import { closeOperations } from '../../member/shutdown.ts'
 import type { ToWorker } from '../shared/calls.ts'
 import type { SharedValue } from '../shared/shared-value.ts'
@@ -28,10 +28,10 @@ interface Parts extends Pick<MemberContext, 'settings' | 'lifetime' | 'space'> {
 
 /** Creates a main-thread proxy for the member that runs in the worker thread. */
 export function remoteMember<Result>(node: RaftNode<Result>, parts: Parts): RunningMember<Result> {
-  const { worker, requests, approvals, stalls, settings, lifetime, space } = parts
+  const { worker, requests, approvals, stalls, settings, lifetime } = parts
   const closing = new AbortController()
   const qualify = (known: Health): Health => {
-    const all = withShortages(known, space)
+    const all = withDiskProblems(known, parts)
     if (lifetime.signal.aborted) return notReady(withoutLeader(all), 'this member has stopped')
     if (stalls.isStalled) return notReady(withoutLeader(all), WORKER_STALLED)
     return closing.signal.aborted ? { ...all, isReady: false } : all

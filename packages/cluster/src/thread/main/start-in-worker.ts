@@ -42,14 +42,14 @@ export async function startInWorker<Result>(
   const lifetime = new Lifetime(settings.environment)
   const { worker, thread, stopped } = connect(lifetime)
   const streams = lifetime.own(new Streams(worker))
-  const warn = (message: string): void => settings.log({ level: 'warn', type: 'mistake', message })
+  const warn = settings.warnings.forward
   const machine = lifetime.own(new StateMachineHost(stateMachine, worker, streams, warn))
   lifetime.own(thread)
   const space = openSpace(options, settings, lifetime)
   const requests = new Requests(settings.node)
   let detach: (() => void) | undefined
   try {
-    detach = stateMachine.attach?.()
+    detach = stateMachine.attach?.(warn)
     serveEvents(worker, options, settings.log)
     serveSpace(worker, space)
     if (wrapNetwork) serveNetwork(worker, requests, heartbeat, wrapNetwork)

@@ -4,6 +4,7 @@ import {
   type Command,
   type DurableStateMachine,
   type LogIndex,
+  type OnWarning,
   type StateMachine,
   type Term,
 } from '@coracle/raft-core'
@@ -36,7 +37,7 @@ export class StateMachineHost<Result> implements AsyncDisposable {
     machine: StateMachine<Result> | DurableStateMachine<Result>,
     worker: ToWorker,
     streams: Streams,
-    warn: (message: string) => void,
+    warn: OnWarning,
   ) {
     this.#monitor = new ApplyMonitor(machine, warn)
     this.#worker = worker

@@ -20,7 +20,13 @@ export interface DiskFault {
   readonly isFatal: boolean
 }
 
+export function isFatalCorruption({ kind, isFatal }: DiskFault): boolean {
+  return kind === 'corruption' && isFatal
+}
+
 export interface DiskHealth {
+  /** Whether data that is still in use has failed verification. The member must then be replaced. */
+  readonly isCorrupted?: boolean
   /** The number of faults since the store was created. */
   readonly faults: Readonly<Record<DiskFaultKind, number>>
   /**

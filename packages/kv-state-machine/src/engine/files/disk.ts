@@ -1,7 +1,13 @@
 import { RaftError, type StateFiles } from '@coracle/raft-core'
 import type { MaybePromise } from '../../tasks/task.ts'
 import type { Sequence } from '../ref.ts'
-import type { DiskFault, DiskFaultKind, DiskHealth } from './disk-health.ts'
+import {
+  type DiskFault,
+  type DiskFaultKind,
+  type DiskHealth,
+  isFatalCorruption,
+} from './disk-health.ts'
+import { FaultWarnings } from './fault-warnings.ts'
 
 export interface DiskOptions {
   readonly onFault?: (fault: DiskFault) => void
@@ -24,6 +30,8 @@ export class Disk implements DiskHealth {
     defect: 0,
   }
   readonly isCompacted: (sequence: Sequence) => boolean
+  readonly warnings: FaultWarnings = new FaultWarnings()
+  isCorrupted = false
   readonly #files: StateFiles
   readonly #onFault: (fault: DiskFault) => void
   readonly #reported = new WeakSet<Error>()
@@ -123,6 +131,7 @@ export class Disk implements DiskHealth {
     this.#reported.add(fault.error)
     this.faults[fault.kind] += 1
     if (fault.isFatal && this.isWritable) this.#fatal = fault
+    if (isFatalCorruption(fault)) this.isCorrupted = true
     this.#onFault(fault)
   }
 

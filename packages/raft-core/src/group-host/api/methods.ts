@@ -4,6 +4,7 @@ import { StorageError } from '../../contracts/storage-error.ts'
 import { RaftError } from '../../errors.ts'
 import { checkWaiting } from '../../node/arguments.ts'
 import { withBackup } from '../../node/backup/restore.ts'
+import { certificateMetrics } from '../../node/metrics/certificate-metrics.ts'
 import type { Waiting } from '../../node/requests.ts'
 import { storageMetrics } from '../../node/metrics/storage-metrics.ts'
 import { checkGroupName } from '../../shared-transport/packets.ts'
@@ -103,6 +104,7 @@ export function methodsOf<Group extends HostedGroup>(host: Host<Group>): Running
       ...hostMetrics(statusOf(host), { isStopped: host.signal.aborted }),
       ...host.totals.toMetrics(),
       ...storageMetrics(host.catalog),
+      ...certificateMetrics(host.shared.transport),
     ],
     stopped: host.stopped,
     close: () => host.close(),
@@ -181,5 +183,5 @@ function withGroup(name: string, error: unknown): unknown {
 }
 
 function optionWarning<Group extends HostedGroup>({ shared, warn }: Host<Group>): Warn {
-  return (message) => shared.limitWarning('option', message, warn)
+  return (message, code) => shared.limitWarning(warn, message, code)
 }

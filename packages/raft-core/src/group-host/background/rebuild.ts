@@ -170,6 +170,7 @@ export async function finishRebuild<Group extends HostedGroup>(
           name,
           `its members were not restored after the rollback, and the host retries: ${error.message}`,
         ),
+        'HOST_ROLLED_BACK',
       )
   }
   await replicas.change(name, async (current) => {

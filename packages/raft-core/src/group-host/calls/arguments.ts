@@ -1,5 +1,5 @@
 /** Validates the options of a host, and the arguments of its methods. */
-import { guardCallback, warnOfFailure } from '../../callbacks.ts'
+import { warnThrough } from '../../callbacks.ts'
 import {
   checkArray,
   checkFunction,
@@ -12,12 +12,7 @@ import {
 import { idFrom, peersFrom } from '../../node/arguments.ts'
 import { processOf } from '../../shared-transport/replica-id.ts'
 import type { NodeId, Peer } from '../../types.ts'
-import {
-  describeUnknownOption,
-  emitWarning,
-  type Warn,
-  warnUnknownOptions,
-} from '../../warnings.ts'
+import { describeUnknownOption, type Warn, warnUnknownOptions } from '../../warnings.ts'
 import type { GroupHostOptions, GroupSelection, HostedGroup, Move } from '../contract.ts'
 
 /** Leaves space for a generation within the 255 bytes of a node id. */
@@ -61,7 +56,7 @@ export function checkHostOptions<Group extends HostedGroup>(
     throw wrongType('allowRollback', 'a boolean, or a label such as a date', allowRollback)
   if (unloadAfterMs !== undefined) checkInteger('unloadAfterMs', unloadAfterMs, MIN_UNLOAD_MS)
   if (maxLoadedGroups !== undefined) checkInteger('maxLoadedGroups', maxLoadedGroups, 1)
-  const warn = guardCallback(options.onWarning ?? emitWarning, warnOfFailure('onWarning'))
+  const warn = warnThrough(options.onWarning)
   warnUnknownOptions('startGroupHost', options, OPTIONS, warn)
   return warn
 }

@@ -102,7 +102,10 @@ export function repairCreation<Group extends HostedGroup>(
   poll: Poll,
 ): Promise<void> {
   const warn = (why: string): void =>
-    context.warn(inGroup(name, `an earlier create on this process had no effect, because ${why}`))
+    context.warn(
+      inGroup(name, `an earlier create on this process had no effect, because ${why}`),
+      'GROUP_CONFLICT',
+    )
   return replicas.change(name, async (replica) => {
     const { state, record } = replica
     const repair = state && findCreationRepair(replica.id, state, poll)

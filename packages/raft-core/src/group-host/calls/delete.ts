@@ -61,6 +61,7 @@ export async function deleteGroup<Group extends HostedGroup>(
   if (other !== undefined)
     context.warn(
       inGroup(name, `another group of this name was not deleted: ${describeView(other)}`),
+      'GROUP_CONFLICT',
     )
 }
 

@@ -390,7 +390,10 @@ export class Replica<Group extends HostedGroup> {
     this.#context.onRun(this.name, false)
     if (!signal.aborted) return isRemoved ? this.#handleRemoval() : this.#handleStop(cause)
     if (cause !== null && cause !== signal.reason && !isRemoved)
-      this.#context.warn(inGroup(this.name, `it failed while it was stopping (${String(cause)})`))
+      this.#context.warn(
+        inGroup(this.name, `it failed while it was stopping (${String(cause)})`),
+        'GROUP_FAILED',
+      )
   }
 
   #handleRemoval(): void {

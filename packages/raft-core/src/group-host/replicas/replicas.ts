@@ -377,6 +377,7 @@ export class Replicas<Group extends HostedGroup> {
       : 'an earlier group of this name has used the same node id here. Call move with this process as to'
     this.#context.warn(
       inGroup(name, `this process is a member, but cannot join, because ${obstacle}`),
+      'GROUP_CONFLICT',
     )
   }
 

@@ -6,6 +6,7 @@ import { CLUSTER_ID_INDEX } from '../../protocol/cluster-id.ts'
 import { GroupTransport } from '../../shared-transport/group-transport.ts'
 import { processOf } from '../../shared-transport/replica-id.ts'
 import { bootstrapMembership, type NodeId, type Peer } from '../../types.ts'
+import type { WarningCode } from '../../warning-codes.ts'
 import { inGroup, namesGroup } from '../../warnings.ts'
 import type { HostContext } from '../context.ts'
 import type { GroupOptions, HostedGroup } from '../contract.ts'
@@ -115,7 +116,10 @@ export class Run<Group extends HostedGroup> {
       const users = transport.raftGroup.unloading?.users ?? []
       return !users.some((isInUse) => isInUse()) && !group?.isInUse?.()
     } catch (error) {
-      this.#context.warn(inGroup(name, `it stays loaded, because isInUse failed: ${String(error)}`))
+      this.#context.warn(
+        inGroup(name, `it stays loaded, because isInUse failed: ${String(error)}`),
+        'CALLBACK_FAILED',
+      )
       return false
     }
   }
@@ -175,7 +179,8 @@ export class Run<Group extends HostedGroup> {
         // A replica without data learns its leader's address from the leader.
         contacts: [{ id, address }],
         leaderPriority: leaderPriorityOf(name, this.#context.id),
-        onWarning: (message) => warn(namesGroup(name, message) ? message : inGroup(name, message)),
+        onWarning: (message, code) =>
+          warn(namesGroup(name, message) ? message : inGroup(name, message), code as WarningCode),
         ...own,
       },
       name,
@@ -218,6 +223,7 @@ export class Run<Group extends HostedGroup> {
           this.#owner.name,
           `it has not closed within ${SLOW_CLOSE_MS} ms, and cannot start again or be deleted until then. Check its close method and the disk`,
         ),
+        'GROUP_FAILED',
       ),
     )
     try {

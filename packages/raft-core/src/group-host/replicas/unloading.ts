@@ -187,7 +187,7 @@ export class Unloading<Group extends HostedGroup> {
     this.#hasWarned = true
     const message =
       "no group with reads: 'lease' is unloaded, because it never pauses. Remove that option"
-    this.#context.warn(inGroup(name, message))
+    this.#context.warn(inGroup(name, message), 'INEFFECTIVE_OPTION')
   }
 
   #hasSlot(name: string): boolean {

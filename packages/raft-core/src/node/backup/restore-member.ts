@@ -107,5 +107,6 @@ function warnIfUnlikely(restoredAt: Date, environment: Environment): void {
     `restoredAt (${restoredAt.toISOString()}) differs from this machine's clock by more than an hour. ` +
       'If it is in the future, or was used for an earlier restore, terms and revisions can repeat: ' +
       'in that case, restore all members again with the current time before you start them',
+    'RESTORE_TIME',
   )
 }

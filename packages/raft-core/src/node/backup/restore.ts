@@ -91,6 +91,7 @@ function isForAllMembers(options: EitherOptions): options is RestoreMemberOption
   // Programs that pass their start options to the single-member form must keep working.
   emitWarning(
     'restoreNode ignores membership without restoredAt, and creates a single-member cluster',
+    'INEFFECTIVE_OPTION',
   )
   return false
 }

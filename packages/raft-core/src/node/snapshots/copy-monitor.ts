@@ -42,6 +42,7 @@ export class CopyMonitor {
     this.#warn(
       `${reason}. ${reaction}. Until a snapshot succeeds, the log may grow, backups fail, ` +
         'and followers may be unable to catch up while this node leads',
+      'SNAPSHOT_FAILED',
     )
   }
 

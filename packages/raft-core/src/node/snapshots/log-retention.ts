@@ -2,7 +2,7 @@ import type { NodeOptions } from '../../options.ts'
 import type { Raft } from '../../protocol/raft.ts'
 import type { Trace } from '../../trace.ts'
 import type { LogIndex, NodeId } from '../../types.ts'
-import type { Report } from '../warnings/node-warnings.ts'
+import type { Warn } from '../../warnings.ts'
 import type { WriteQueue } from '../write-queue.ts'
 
 /**
@@ -30,7 +30,7 @@ interface Dependencies {
   readonly applier: { readonly bytesApplied: number }
   readonly options: Pick<NodeOptions, 'snapshotBytes' | 'electionTicks'>
   readonly trace: Trace | null
-  readonly report: Report
+  readonly report: Warn
 }
 
 /**
@@ -109,8 +109,8 @@ export class LogRetention {
     const { raft, report } = this.#parts
     this.#tooSlow = [...this.#tooSlow, id]
     report(
-      'replication',
       `the log of node ${raft.id} grows faster than ${id} can catch up. Check that member's disk and connection, or reduce the write rate`,
+      'FOLLOWER_BEHIND',
     )
   }
 

@@ -7,7 +7,6 @@ import type { Environment } from '../../environment.ts'
 import { assert, InvariantError, RaftError } from '../../errors.ts'
 import { bootstrapMembership, type LogIndex, ORIGIN, type SnapshotMeta } from '../../types.ts'
 import type { Warn } from '../../warnings.ts'
-import type { Report } from '../warnings/node-warnings.ts'
 import { measured, prefetchFirst, untilAborted } from './snapshot-stream.ts'
 import { StateReader } from './state-reader.ts'
 import {
@@ -58,7 +57,7 @@ export class MemoryState implements StateSnapshots {
   readonly #scheduler: AdapterContext['scheduler']
   readonly #environment: Environment
   readonly #isDisposable: boolean
-  readonly #report: Report
+  readonly #report: Warn
   #isReadingState = false
   reader: StateReader | null = null
 
@@ -207,9 +206,7 @@ export class MemoryState implements StateSnapshots {
   }
 
   async restore(): Promise<LogIndex> {
-    await restoreSnapshot(this.#storage, this.#machine, this.#signal, (message) =>
-      this.#report('state-machine', message),
-    )
+    await restoreSnapshot(this.#storage, this.#machine, this.#signal, this.#report)
     return this.#machine.durableIndex ?? 0
   }
 }
@@ -232,6 +229,7 @@ export async function restoreSnapshot(
   if (size.bytes === 0 && snapshot.bytes > 0)
     warn(
       `restore read nothing of a snapshot of ${snapshot.bytes} bytes, so this member's state may differ from the others. Make restore read the chunks before it resolves, and restart the node`,
+      'STATE_MACHINE_MISTAKE',
     )
   return size.bytes
 }

@@ -70,7 +70,7 @@ export class SnapshotReceiver {
     readonly ticker: Ticker
     /** Aborted when the node stops. */
     readonly signal: AbortSignal
-    readonly onSnapshotFailure: Warn
+    readonly report: Warn
     readonly recorder: MetricRecorder
   }) {
     this.#raft = parts.raft
@@ -81,7 +81,7 @@ export class SnapshotReceiver {
     this.#ticker = parts.ticker
     this.#signal = parts.signal
     this.#recorder = parts.recorder
-    this.#warn = parts.onSnapshotFailure
+    this.#warn = parts.report
     this.#signal.addEventListener('abort', () => this.#stream?.end.abort(this.#signal.reason))
   }
 
@@ -219,6 +219,7 @@ export class SnapshotReceiver {
     this.#warn(
       `${reason}. The node has discarded the leader's snapshot, and keeps running, but cannot catch ` +
         `up until the disk has space. It accepts the next transfer in ${delayTicks * tickMs} ms`,
+      'SNAPSHOT_FAILED',
     )
     return { failure: retryAfterError(reason, delayTicks * tickMs) }
   }

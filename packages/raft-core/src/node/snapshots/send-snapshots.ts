@@ -6,10 +6,9 @@ import type { NodeOptions } from '../../options.ts'
 import type { PeerStatus, Raft } from '../../protocol/raft.ts'
 import type { Trace } from '../../trace.ts'
 import type { NodeId, Position } from '../../types.ts'
-import { quote } from '../../warnings.ts'
+import { quote, type Warn } from '../../warnings.ts'
 import type { Lifetime } from '../scheduling/lifetime.ts'
 import { COUNTER, type MetricRecorder } from '../metrics/recorder.ts'
-import type { Report } from '../warnings/node-warnings.ts'
 import type { SnapshotProgress } from '../status.ts'
 import type { Ticker } from '../scheduling/ticker.ts'
 import type { Scheduler } from '../scheduling/scheduler.ts'
@@ -68,7 +67,7 @@ interface Dependencies {
   readonly lifetime: Pick<Lifetime, 'signal' | 'spawn'>
   readonly recorder: MetricRecorder
   readonly trace: Trace | null
-  readonly report: Report
+  readonly report: Warn
 }
 
 /**
@@ -264,8 +263,8 @@ export class SnapshotSender {
     // A follower that requests a delay reports the problem itself.
     if (backoff.failures === REPORTED_FAILURES && requestedTicks === 0)
       this.#parts.report(
-        'replication',
         `node ${raft.id} keeps failing to send a snapshot to ${peer} (${quote(cause)}), so that member cannot catch up. Check its disk and its connection`,
+        'FOLLOWER_BEHIND',
       )
   }
 

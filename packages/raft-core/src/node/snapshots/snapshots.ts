@@ -9,7 +9,6 @@ import type { LogIndex, NodeId, SnapshotMeta } from '../../types.ts'
 import type { Warn } from '../../warnings.ts'
 import type { Lifetime } from '../scheduling/lifetime.ts'
 import type { MetricRecorder } from '../metrics/recorder.ts'
-import type { Report } from '../warnings/node-warnings.ts'
 import type { Waiting } from '../requests.ts'
 import type { SnapshotProgress } from '../status.ts'
 import type { Ticker } from '../scheduling/ticker.ts'
@@ -42,8 +41,7 @@ export class Snapshots {
     readonly environment: Environment
     readonly options: NodeOptions
     readonly trace: Trace | null
-    readonly onSnapshotFailure: Warn
-    readonly report: Report
+    readonly report: Warn
     readonly scheduler: Scheduler
     readonly ticker: Ticker
     readonly lifetime: Lifetime

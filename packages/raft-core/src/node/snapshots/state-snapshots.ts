@@ -11,7 +11,6 @@ import type { Raft } from '../../protocol/raft.ts'
 import { type LogIndex, type NodeId, ORIGIN, type SnapshotMeta } from '../../types.ts'
 import type { Warn } from '../../warnings.ts'
 import type { Lifetime } from '../scheduling/lifetime.ts'
-import type { Report } from '../warnings/node-warnings.ts'
 import type { Scheduler } from '../scheduling/scheduler.ts'
 import type { StateReader } from './state-reader.ts'
 
@@ -55,8 +54,7 @@ export interface AdapterContext {
   readonly lifetime: Pick<Lifetime, 'signal' | 'spawn'>
   readonly scheduler: Scheduler
   readonly environment: Environment
-  readonly onSnapshotFailure: Warn
-  readonly report: Report
+  readonly report: Warn
 }
 
 export function indexOf(snapshot: SnapshotMeta | null): LogIndex {

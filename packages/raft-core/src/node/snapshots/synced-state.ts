@@ -50,7 +50,8 @@ export function syncedAdapter<Result>(
         const reported = machine.durableIndex ?? 0
         const restoredIndex = reported === indexAtStart ? 0 : reported
         appliedIndex = indexAfterRestore(stored, restoredIndex)
-        if (reported > appliedIndex) warn(describeUnchangedIndex(appliedIndex, reported))
+        if (reported > appliedIndex)
+          warn(describeUnchangedIndex(appliedIndex, reported), 'STATE_MACHINE_MISTAKE')
         const meta = withClusterId(copy, stored.owner?.cluster ?? null)
         await machine.saveSyncPoint(encodeSyncPoint(id, meta))
       }
@@ -200,7 +201,7 @@ class SyncedState implements StateSnapshots {
   }
 
   #failRead(copy: SnapshotMeta | null, cause: unknown): never {
-    const { lifetime, onSnapshotFailure } = this.#parts
+    const { lifetime, report } = this.#parts
     if (lifetime.signal.aborted) throw cause
     // The storage's own message may advise replacing the member.
     const reason = (cause as { code?: unknown } | null)?.code ?? cause
@@ -208,7 +209,7 @@ class SyncedState implements StateSnapshots {
       `the temporary copy of the database cannot be read (${String(reason)}). No data is lost, and ` +
       'the node copies its database again when needed. If this recurs, check the disk'
     if (copy === this.#stored) this.#isLost = true
-    onSnapshotFailure(message)
+    report(message, 'SNAPSHOT_FAILED')
     throw new RaftError('UNAVAILABLE', message, { cause })
   }
 

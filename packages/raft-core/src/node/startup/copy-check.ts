@@ -81,6 +81,7 @@ export async function isRunningAt(address: string, probe: Probe): Promise<boolea
   warn(
     `the transport's isRunningAt did not settle within ${STEP_MS * MAX_STEPS} ms, so the start continues ` +
       'without the check for copied data. Give that method a timeout',
+    'TRANSPORT_MISTAKE',
   )
   return false
 }

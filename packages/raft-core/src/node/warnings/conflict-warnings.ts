@@ -52,6 +52,7 @@ export class ConflictWarnings {
         'at its first start. If it has run before, its data is lost, and its vote can discard ' +
         'acknowledged writes: stop it, and call replaceMember. To prevent this, open the storage with ' +
         'createIfMissing: false after the first start',
+      'VOTED_WITHOUT_LOG',
     )
   }
 
@@ -64,20 +65,21 @@ export class ConflictWarnings {
       const isMember = membership.peers.some((peer) => peer.id === other)
       const cause = theirVoters && initialVoters ? describeCause(theirVoters, initialVoters) : ''
       const describe = this.#isGroup ? describeForeignReplica : describeForeign
-      this.#warn(describe(id, JSON.stringify(other), isMember) + cause)
+      this.#warn(describe(id, JSON.stringify(other), isMember) + cause, 'OTHER_CLUSTER')
     }
     if (replacedVoters !== null && initialVoters !== null && !this.#hasReportedReplacement) {
       this.#hasReportedReplacement = true
-      this.#warn(describeReplacement(id, replacedVoters, initialVoters))
+      this.#warn(describeReplacement(id, replacedVoters, initialVoters), 'INITIAL_VOTERS_REPLACED')
     }
     this.#blockedTicks = blockers === null || leader !== null ? 0 : this.#blockedTicks + 1
     if (blockers !== null && this.#blockedTicks === LEADER_TIMEOUTS * this.#options.electionTicks)
-      this.#warn(describeBlocked(id, blockers, this.#isGroup))
+      this.#warn(describeBlocked(id, blockers, this.#isGroup), 'BOOTSTRAP_BLOCKED')
     const { clusterId } = this.#raft
     if (this.#existing !== null && clusterId !== null && clusterId !== this.#existing)
       this.#warn(
         `node ${id} has joined a new cluster, although one of its initial members belongs to ` +
           "another one. The new cluster does not have that member's data",
+        'OTHER_CLUSTER',
       )
     this.#existing = blockers === null ? null : clusterId
   }

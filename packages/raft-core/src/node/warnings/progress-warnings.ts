@@ -1,41 +1,53 @@
 import { type Environment, runAfter } from '../../environment.ts'
+import { hasBlockedFollower } from '../../protocol/blocked-replication.ts'
 import { type Raft, stateOf } from '../../protocol/raft.ts'
 import { isSlowButIrreplaceable } from '../../protocol/stalled-leader.ts'
 import { isBacklogged, isDiskStalled } from '../../protocol/state.ts'
-import { OUTAGE_MS } from '../../warnings.ts'
-import type { Report } from './node-warnings.ts'
+import { OUTAGE_MS, type Warn } from '../../warnings.ts'
 
 const STALL_MS = 60_000
 
 const STALLS = {
   disk: {
+    code: 'WRITE_STALLED',
     limitMs: STALL_MS,
     message: 'has waited a minute for a write to its storage. Check the disk and its free space',
   },
   writes: {
+    code: 'SLOW_WRITES',
     limitMs: 5_000,
     message:
       "needs more than an election timeout to write to its storage, and remains the leader because no other voter is healthy. Check the disks, and whether other work fills libuv's thread pool (UV_THREADPOOL_SIZE)",
   },
   apply: {
+    code: 'APPLY_STALLED',
     limitMs: STALL_MS,
     message:
       'has applied no committed entry for a minute. Check what the apply method is waiting for',
   },
   backlog: {
+    code: 'BACKLOG',
     limitMs: STALL_MS,
     message:
       'has held back commands for a minute, because they arrive faster than it or a majority can apply them. Reduce the write rate, or check the state machines and their hosts',
   },
   restore: {
+    code: 'APPLY_STALLED',
     limitMs: OUTAGE_MS,
     message: `has been loading a snapshot for ${OUTAGE_MS / 60_000} minutes. Unless it is very large, check what the restore method is waiting for`,
   },
-  leader: {
-    limitMs: OUTAGE_MS,
-    message: `has had no leader for ${OUTAGE_MS / 60_000} minutes. Start a majority of the voters, and check the network. If this node is new, call addMember on the leader`,
+  replication: {
+    code: 'REPLICATION_BLOCKED',
+    limitMs: STALL_MS / 2,
+    message:
+      'reaches a follower with heartbeats, but not with entries, so that member cannot catch up. Check the MTU, and any proxy between the members',
   },
-}
+  leader: {
+    code: 'NO_LEADER',
+    limitMs: OUTAGE_MS,
+    message: `has had no leader for ${OUTAGE_MS / 60_000} minutes. Start a majority of the voters, and check the network. If this node is new, check that the leader has added it`,
+  },
+} as const
 
 type Stall = keyof typeof STALLS
 
@@ -44,7 +56,7 @@ interface Parts {
   readonly environment: Environment
   readonly applier: { readonly isRestoring: boolean }
   readonly snapshots: { readonly isReadingState: boolean }
-  readonly report: Report
+  readonly report: Warn
   readonly isGroup: boolean
 }
 
@@ -67,9 +79,9 @@ export class ProgressWarnings {
     // A slow write is remembered for a while, but a single one needs no warning.
     const isIdle = stall === 'writes' && stateOf(this.#parts.raft).effects.writing === null
     this.#stalledMs = beforeMs + (isIdle ? 0 : elapsedMs)
-    const { limitMs, message } = STALLS[stall]
+    const { code, limitMs, message } = STALLS[stall]
     if (beforeMs < limitMs && this.#stalledMs >= limitMs)
-      this.#parts.report('progress', `node ${this.#parts.raft.id} ${message}`)
+      this.#parts.report(`node ${this.#parts.raft.id} ${message}`, code)
   }
 
   /** The node of a group stops ticking while it is blocked, so a timer takes over. */
@@ -96,7 +108,10 @@ export class ProgressWarnings {
     const maxTicks = isBacklogged(state) ? STALL_MS / 2 / tickMs : electionTicks
     if (state.unappliedTicks >= maxTicks && !isCopying) return 'apply'
     if (isBacklogged(state)) return 'backlog'
-    // For groups, the transport reports each lost process once. A blocked bootstrap has its own warning.
-    return raft.leader === null && !isGroup && raft.bootstrapBlockers === null ? 'leader' : null
+    // For groups, the transport reports each lost process once.
+    if (isGroup) return null
+    if (hasBlockedFollower(state)) return 'replication'
+    // A blocked bootstrap has its own warning.
+    return raft.leader === null && raft.bootstrapBlockers === null ? 'leader' : null
   }
 }

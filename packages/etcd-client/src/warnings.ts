@@ -1,0 +1,17 @@
+/** The codes of the client libraries. They do not depend on raft-core, which emits all other warnings. */
+export type WarningCode =
+  | 'BACKGROUND_ERROR'
+  | 'CALLBACK_FAILED'
+  | 'MIRROR_STOPPED'
+  | 'UNKNOWN_OPTION'
+
+/** Emits a process warning. It takes no Error, because Node rejects one from another context, as under Jest. */
+export function emitWarning(message: string, code: WarningCode): void {
+  // eslint-disable-next-line no-restricted-properties -- this is the one place for it
+  process.emitWarning(message, 'CoracleWarning', code)
+}
+
+/** The default for an `onError` option. */
+export function warnOfError(error: Error): void {
+  emitWarning(error.message, 'BACKGROUND_ERROR')
+}

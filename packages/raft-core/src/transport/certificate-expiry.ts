@@ -1,0 +1,124 @@
+/**
+ * Warns before a certificate expires. Open connections outlive it, so the expiry would otherwise show
+ * only when they are interrupted, and then on all members at once.
+ */
+import { builtinModule } from '../builtin.ts'
+import type { Environment } from '../environment.ts'
+import { quote, type Warn } from '../warnings.ts'
+
+/** The warning comes 30 days ahead, or in the last tenth of a shorter lifetime, when automatic renewal is overdue. */
+const MAX_NOTICE_MS = 30 * 86_400_000
+const NOTICE_SHARE = 0.1
+/** The wall clock can jump, so it is polled. */
+const CHECK_MS = 10_000
+
+const PEM_CERTIFICATE = /-----BEGIN CERTIFICATE-----[^-]+-----END CERTIFICATE-----/g
+
+interface Certificate {
+  readonly subject?: string
+  readonly fingerprint256: string
+  readonly validFrom: string
+  readonly validTo: string
+  checkIssued(issuer: Certificate): boolean
+}
+
+interface NodeCrypto {
+  readonly X509Certificate: new (pem: string) => Certificate
+}
+
+/** @internal */
+export class CertificateExpiry {
+  readonly #owner: string
+  readonly #clock: Pick<Environment, 'timeOfDay' | 'every'>
+  readonly #warn: Warn
+  #certificates: readonly Certificate[] = []
+  /** The last message for each fingerprint. */
+  #reported = new Map<string, string | undefined>()
+  #stopTimer: (() => void) | undefined
+
+  /** `owner` begins each warning, as in `node a`. */
+  constructor(owner: string, clock: Pick<Environment, 'timeOfDay' | 'every'>, warn: Warn) {
+    this.#owner = owner
+    this.#clock = clock
+    this.#warn = warn
+  }
+
+  /** Replaces the watched certificates with those of the given TLS options. */
+  watch(contexts: readonly { readonly cert?: unknown; readonly ca?: unknown }[]): void {
+    this.#certificates = contexts.flatMap(({ cert, ca }) => withIssuers(parse(cert), parse(ca)))
+    const fingerprints = this.#certificates.map((each) => each.fingerprint256)
+    this.#reported = new Map(fingerprints.map((each) => [each, this.#reported.get(each)]))
+    this.#stopTimer ??= this.#clock.every(CHECK_MS, () => this.#check())
+    this.#check()
+  }
+
+  /** Returns the time until the first expiry, or null if there is no certificate. */
+  remainingSeconds(): number | null {
+    const nowMs = this.#clock.timeOfDay?.()
+    if (nowMs === undefined || this.#certificates.length === 0) return null
+    return Math.floor((Math.min(...this.#certificates.map(endOf)) - nowMs) / 1_000)
+  }
+
+  close(): void {
+    this.#stopTimer?.()
+  }
+
+  #check(): void {
+    const nowMs = this.#clock.timeOfDay?.() ?? -Infinity
+    for (const certificate of this.#certificates) {
+      const message = describeExpiry(certificate, nowMs)
+      if (message === null || this.#reported.get(certificate.fingerprint256) === message) continue
+      this.#reported.set(certificate.fingerprint256, message)
+      this.#warn(`${this.#owner} ${message}`, 'CERTIFICATE_EXPIRING')
+    }
+  }
+}
+
+function describeExpiry(certificate: Certificate, nowMs: number): string | null {
+  const { subject = '', validFrom, validTo } = certificate
+  const endMs = endOf(certificate)
+  const noticeMs = Math.min(MAX_NOTICE_MS, NOTICE_SHARE * (endMs - toMs(validFrom)))
+  if (nowMs < endMs - noticeMs) return null
+  const verb = nowMs > endMs ? 'expired' : 'expires'
+  return `depends on the certificate ${quote(subject)}, which ${verb} on ${validTo}. Open connections keep working, but new ones fail after that time. Renew it`
+}
+
+/** Adds the chain's own issuers. A bundle may also have unrelated or superseded CAs, which do not matter. */
+function withIssuers(chain: readonly Certificate[], bundle: readonly Certificate[]): Certificate[] {
+  const needed = new Set(chain)
+  for (const each of needed) {
+    const issuers = bundle.filter((issuer) => each.checkIssued(issuer))
+    const [latest] = issuers.sort((a, b) => endOf(b) - endOf(a))
+    if (latest !== undefined) needed.add(latest)
+  }
+  return [...needed]
+}
+
+/** Reads PEM data in any form that Node's TLS options accept. */
+function parse(option: unknown): Certificate[] {
+  const { X509Certificate } = builtinModule('node:crypto') as NodeCrypto
+  const texts = [option ?? []]
+    .flat()
+    .map((each) => (typeof each === 'string' ? each : decode(each)))
+  return (texts.join().match(PEM_CERTIFICATE) ?? []).flatMap((pem) => {
+    try {
+      return [new X509Certificate(pem)]
+    } catch {
+      // Node ignores an invalid CA too, and rejects an invalid certificate when it listens.
+      return []
+    }
+  })
+}
+
+function decode(bytes: unknown): string {
+  return ArrayBuffer.isView(bytes) ? new TextDecoder().decode(bytes) : ''
+}
+
+function endOf({ validTo }: Certificate): number {
+  return toMs(validTo)
+}
+
+function toMs(time: string): number {
+  // eslint-disable-next-line no-restricted-globals -- parsing does not read the clock
+  return Date.parse(time)
+}
