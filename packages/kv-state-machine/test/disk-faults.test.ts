@@ -1,6 +1,6 @@
 import { describe, expect, test, vi } from 'vitest'
 import { Columns } from '../src/engine/log/columns.ts'
-import type { DiskFault } from '../src/index.ts'
+import type { DiskFault, DurableKvStateMachineOptions } from '../src/index.ts'
 import {
   applyTo,
   bytesIn,
@@ -28,10 +28,16 @@ import { watch, watchRequest } from './watchers.ts'
 
 const EIO = new Error('EIO')
 
-async function filled() {
+async function filled(options: DurableKvStateMachineOptions = {}) {
   const files = new SlowFiles()
   const faults: DiskFault[] = []
-  const machine = await open(files, { eventLoop: loop, onFault: (fault) => faults.push(fault) })
+  const machine = await open(files, {
+    eventLoop: loop,
+    onFault: (fault) => faults.push(fault),
+    ...options,
+  })
+  const warnings: string[] = []
+  machine.cooperative(loop).attach?.((message, code) => warnings.push(`${code} ${message}`))
   applyPut(machine, 'a', 'OLD')
   applyPut(machine, 'a', 'NEW')
   applyPut(machine, 'GONE')
@@ -52,7 +58,7 @@ async function filled() {
     await machine.persist(metaAt(2), { signal })
   }
   const cooperative = machine.cooperative(loop)
-  return { files, faults, machine, cooperative, fill, corrupt, shrink }
+  return { files, faults, warnings, machine, cooperative, fill, corrupt, shrink }
 }
 
 describe('disk faults', () => {
@@ -168,6 +174,36 @@ describe('disk faults', () => {
     expect(faults[0]).toMatchObject({ kind: 'corruption', isFatal: true })
     await expect(cooperative.range(range('a'))).rejects.toThrow('is corrupted')
   })
+})
+
+describe("the node's warnings", () => {
+  const WITHOUT_CALLBACK = { onFault: undefined as never }
+
+  test.each([{}, WITHOUT_CALLBACK])('report fatal corruption once, with %o', async (options) => {
+    const { machine, cooperative, corrupt, warnings } = await filled(options)
+    expect(machine.disk?.isCorrupted).toBe(false)
+    corrupt('NEW')
+    for (const _ of [1, 2]) await expect(cooperative.range(range('a'))).rejects.toThrow('corrupted')
+    expect(warnings).toEqual([expect.stringMatching(/^STATE_CORRUPTED .*segments-1.*Replace/)])
+    expect(machine.disk?.isCorrupted).toBe(true)
+  })
+
+  test.each([
+    [{}, []],
+    [
+      WITHOUT_CALLBACK,
+      [/^DISK_FAULT .*EIO.*Only that operation/, /^DISK_FAULT .*no longer in use/],
+    ],
+  ])(
+    'report each other kind of fault once, unless onFault is set: %o',
+    async (options, patterns) => {
+      const { machine, warnings } = await filled(options)
+      for (const kind of ['read', 'read', 'corruption'] as const)
+        machine.disk?.report({ kind, file: null, error: EIO, isFatal: false })
+      expect(warnings).toEqual(patterns.map((pattern) => expect.stringMatching(pattern)))
+      expect(machine.disk?.isCorrupted).toBe(false)
+    },
+  )
 })
 
 test('an obsolete file is deleted as soon as its last reader finishes', async () => {

@@ -188,7 +188,9 @@ test('a misspelled option causes one warning with a suggestion', async () => {
   const onWarning = vi.fn<(message: string) => void>()
   const options = { onWarning, autocompaction: false }
   await start(memoryDisk(), options)
-  expect(onWarning.mock.calls).toEqual([[expect.stringContaining('did you mean autoCompaction?')]])
+  expect(onWarning.mock.calls).toEqual([
+    [expect.stringContaining('did you mean autoCompaction?'), 'UNKNOWN_OPTION'],
+  ])
 })
 
 test('a lost log is detected before the first regular checkpoint', async () => {

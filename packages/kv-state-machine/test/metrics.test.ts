@@ -43,5 +43,7 @@ test('a store warns once when it approaches its quota', async () => {
   for (const key of 'ab') await kv.put(key, 'x'.repeat(41_000))
   expect(onWarning).not.toHaveBeenCalled()
   for (const key of 'cd') await kv.put(key, 'x')
-  expect(onWarning.mock.calls).toEqual([[expect.stringContaining('82% of its quota')]])
+  expect(onWarning.mock.calls).toEqual([
+    [expect.stringContaining('82% of its quota'), 'QUOTA_NEARLY_FULL'],
+  ])
 })

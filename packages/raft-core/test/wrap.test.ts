@@ -123,7 +123,7 @@ test('a misspelt override causes a warning', () => {
   onTestFinished(() => warn.mockRestore())
   wrapStateMachine(new ListMachine(), { aply() {} } as object)
   expect(warn.mock.calls).toEqual([
-    [expect.stringContaining('did you mean apply?'), 'CoracleWarning'],
+    [expect.stringContaining('did you mean apply?'), 'CoracleWarning', 'UNKNOWN_OPTION'],
   ])
 })
 

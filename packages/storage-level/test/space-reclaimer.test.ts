@@ -93,7 +93,11 @@ test('a compaction that does not fit is reported once, and retried after further
     reclaimer.noteWrite(BUFFER)
     await idle()
   }
-  expect([compacted, warn.mock.calls, tables.fail.mock.calls]).toEqual([[[0, 500]], [[full]], []])
+  expect([compacted, warn.mock.calls, tables.fail.mock.calls]).toEqual([
+    [[0, 500]],
+    [[full.message, 'CoracleWarning', 'DISK_FULL']],
+    [],
+  ])
 })
 
 test('any other error fails the database', async () => {

@@ -23,6 +23,7 @@ export function testUndefinedOptions(
       ...resolveOptions(required),
       incarnation: expect.any(String),
       trace: expect.any(Function),
+      warn: expect.any(Function),
     })
   })
 

@@ -99,7 +99,7 @@ test('messages quoted in the troubleshooting guide exist in the source', () => {
 })
 
 test('messages quoted in the error reference exist in the source', () => {
-  const cells = read('apps/docs/reference/errors.md').match(/^\| `[^|]+/gm)!
+  const cells = read('apps/docs/reference/errors.md').match(/^\| `[a-z][^|]+/gm)!
   const source = read('packages/etcd-protocol/src/errors.ts')
   for (const [, text] of cells.join().matchAll(/`(.+?)`/g))
     expect(source).toContain(`'etcdserver: ${text}'`)

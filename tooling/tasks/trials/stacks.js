@@ -106,6 +106,10 @@ async function tryTestRunners(project) {
     project.write(file, code)
     await project.run(`${command} ${file}`)
   }
+  // On Node 20, this pool has no `Symbol.dispose`, which the libraries need.
+  const locks = splitImports(MAIN_EXAMPLES.find(({ name }) => name === 'coordination').code)
+  project.write('vm.test.mjs', `${locks.imports}${asTest(locks.body)}`)
+  await project.run('npx vitest run --globals --pool=vmThreads vm.test.mjs')
   for (const { name, code } of MAIN_EXAMPLES) {
     const { imports, body } = splitImports(code)
     const requires = imports.replaceAll(/import ([^;]*) from (.*);/g, 'const $1 = require($2);')

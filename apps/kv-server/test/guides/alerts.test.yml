@@ -53,4 +53,4 @@ tests:
         exp_samples: []
       - expr: count(ALERTS{alertstate="firing"})
         eval_time: 60m
-        exp_samples: [{ labels: '{}', value: 16 }]
+        exp_samples: [{ labels: '{}', value: 17 }]

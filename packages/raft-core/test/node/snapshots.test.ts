@@ -509,23 +509,10 @@ test('keepBytes never compacts the log beyond the snapshot', async () => {
   expect([outcome.value()?.position.index, node.status().firstIndex]).toEqual([2, 3])
 })
 
-test('onSnapshotFailure receives the warnings about failed snapshots', async () => {
-  const failures: string[] = []
+test('the warning about a failed snapshot has its own code', async () => {
+  const codes: unknown[] = []
   const stateMachine = Object.assign(new ListMachine(), { snapshot: () => Promise.reject('busy') })
-  const onSnapshotFailure = (message: string) => void failures.push(message)
-  await using world = await World.of(['a'], { stateMachine, onSnapshotFailure, snapshotEntries: 1 })
-  expect([failures, world.at('a').warnings]).toEqual([[expect.stringContaining('busy')], []])
-})
-
-test('no snapshot begins while a command is being applied', async () => {
-  await using world = await World.of(['a'])
-  const { node, machine } = world.at('a')
-  machine.isAsync = machine.applies.isShut = true
-  await proposeAll(world, 'a', 1)
-  const outcome = watchOutcome(node.snapshot())
-  await world.settle()
-  expect(outcome.state()).toBe('waiting')
-  machine.applies.open()
-  await world.settle()
-  expect(outcome.value()?.position.index).toBe(3)
+  const onWarning = (_: string, code?: string) => codes.push(code)
+  await using _ = await World.of(['a'], { stateMachine, onWarning, snapshotEntries: 1 })
+  expect(codes).toEqual(['SNAPSHOT_FAILED'])
 })

@@ -576,7 +576,7 @@ describe('lifecycle and options', () => {
     ).rejects.toThrow('onMessage')
     const onWarning = vi.fn()
     create({ id: 'a', onWarning, pears: [] })()
-    expect(onWarning.mock.calls).toEqual([[expect.stringContaining('pears')]])
+    expect(onWarning.mock.calls).toEqual([[expect.stringContaining('pears'), 'UNKNOWN_OPTION']])
   })
 
   test('a group name has 1 to 255 bytes', () => {

@@ -1,5 +1,5 @@
-import dns from 'node:dns'
 import { describe, expect, test, vi } from 'vitest'
+import { builtinModule } from '../../src/builtin.ts'
 import { type HostAddress, HostLookups } from '../../src/transport/host-lookups.ts'
 import { peerSocketOptions } from '../../src/transport/socket-options.ts'
 import { pass, virtualTime } from '../shared-transport/network.ts'
@@ -168,6 +168,7 @@ describe('the options of a socket', () => {
 
   test('supply all addresses, or the first if family selection is disabled', async () => {
     const addresses = [...at('first'), ...at('second')]
+    const dns = builtinModule('node:dns') as { lookup(): void }
     using _ = vi
       .spyOn(dns, 'lookup')
       .mockImplementation(((

@@ -21,17 +21,17 @@ test.each<[string, PeerTls, PeerTls, PeerTls]>([
   expect(mergeTls(current, renewal)).toEqual(expected)
 })
 
-test.each<[object, string]>([
-  [{ CA: '' }, 'did you mean ca?'],
-  [{ certificate: '' }, 'did you mean cert?'],
-  [{ ca: ['pki/ca.crt'] }, 'tls.ca is not in PEM format'],
-])('%j causes a warning', (tls, warning) => {
+test.each<[object, string, string]>([
+  [{ CA: '' }, 'did you mean ca?', 'UNKNOWN_OPTION'],
+  [{ certificate: '' }, 'did you mean cert?', 'UNKNOWN_OPTION'],
+  [{ ca: ['pki/ca.crt'] }, 'tls.ca is not in PEM format', 'TLS_OPTION'],
+])('%j causes a warning', (tls, warning, code) => {
   const { process } = globalThis as unknown as { process: { emitWarning(): void } }
   const warn = vi.spyOn(process, 'emitWarning').mockImplementation(() => {})
   onTestFinished(() => warn.mockRestore())
   const valid = { ciphers: 'any', key: '-----BEGIN PRIVATE KEY-----' }
   checkTlsTypes({ ...tls, ...valid })
-  expect(warn.mock.calls).toEqual([[expect.stringContaining(warning), 'CoracleWarning']])
+  expect(warn.mock.calls).toEqual([[expect.stringContaining(warning), 'CoracleWarning', code]])
 })
 
 test('verifyCallerHost is rejected if no certificate is requested', () => {

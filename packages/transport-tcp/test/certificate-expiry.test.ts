@@ -1,6 +1,8 @@
+/** The monitor is in raft-core, whose tests cannot create certificates, because they do not depend on Node. */
+import { CertificateExpiry } from '@coracle/raft-core/transport'
 import { certify } from '@coracle/tooling-test-support/certificates'
 import { expect, test } from 'vitest'
-import { CertificateExpiry } from '../../src/transport/certificate-expiry.ts'
+import { startNode } from './nodes.ts'
 
 const DAY_MS = 86_400_000
 
@@ -77,4 +79,22 @@ test('has no remaining time without a certificate, and stops when it is closed',
   expiry.watch([{ cert: issue('peer', [0, 100]) }])
   expiry.close()
   expect(onDay(200)).toEqual([])
+})
+
+test('a transport checks its certificates when it starts, and after each renewal', async () => {
+  const identity = (name: string, notAfter: Date) =>
+    certify(name, '127.0.0.1', undefined, { notBefore: new Date(0), notAfter })
+  const [soon, late] = [new Date(Date.now() + DAY_MS), new Date(Date.now() + 100 * DAY_MS)]
+  const warnings: string[] = []
+  const first = identity('first', soon)
+  const options = {
+    tls: { ...first, ca: first.cert },
+    onWarning: (text: string) => warnings.push(text),
+  }
+  const { transport } = await startNode('a', options)
+  expect(warnings.splice(0)).toEqual(about(/^node a .*CN=first/))
+  transport.renewTls(identity('second', late))
+  expect(transport.certificateExpirySeconds?.()).toBeGreaterThan(99 * 86_400)
+  transport.renewTls({ whenCalling: identity('third', soon) })
+  expect(warnings).toEqual(about(/CN=third/))
 })
