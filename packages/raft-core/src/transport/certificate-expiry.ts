@@ -111,7 +111,8 @@ function parse(option: unknown): Certificate[] {
 }
 
 function decode(bytes: unknown): string {
-  return ArrayBuffer.isView(bytes) ? new TextDecoder().decode(bytes) : ''
+  if (!ArrayBuffer.isView(bytes)) return ''
+  return new TextDecoder().decode(new Uint8Array(bytes.buffer, bytes.byteOffset, bytes.byteLength))
 }
 
 function endOf({ validTo }: Certificate): number {
