@@ -10,6 +10,8 @@ import { logWarnings } from '../log-warnings.ts'
 import { formatClusterName } from '../peers/origin.ts'
 import type { Security } from '../tls/security.ts'
 
+const MAX_REMEMBERED_REFUSALS = 100
+
 export interface TransportParts {
   readonly log: Log
   readonly security: Security
@@ -36,18 +38,31 @@ export async function openTransport(
     onHttp,
     ...security.forPeers,
     onWarning: logWarnings(log),
-    trace: (event: TransportEvent) => logPeerEvent(log, event, config.peerTls),
+    trace: logPeerEvents(log, config.peerTls),
   }
   if (config.peerTransport === 'tcp') return tcpTransport(options)
   const { grpcTransport } = await import('@coracle/transport-grpc')
   return grpcTransport(options)
 }
 
-function logPeerEvent(log: Log, event: TransportEvent, tls: TlsConfig | null): void {
-  const { type, ...fields } = event
-  const message = type.replaceAll('-', ' ')
-  if (type === 'peer-connected') log.info(fields, message)
-  else log.warn({ ...fields, ...listTlsFiles(event, tls) }, message)
+/** A refused peer keeps retrying, so each host and reason causes one warning until a peer connects. */
+function logPeerEvents(log: Log, tls: TlsConfig | null): (event: TransportEvent) => void {
+  const refusals = new Set<string>()
+  return (event) => {
+    const { type, ...fields } = event
+    const message = type.replaceAll('-', ' ')
+    if (type === 'peer-connected') {
+      refusals.clear()
+      return log.info(fields, message)
+    }
+    if (event.type === 'connection-refused') {
+      const refusal = `${event.remote.replace(/:\d+$/, '')} ${event.why}`
+      if (refusals.has(refusal)) return log.debug(fields, message)
+      if (refusals.size >= MAX_REMEMBERED_REFUSALS) refusals.clear()
+      refusals.add(refusal)
+    }
+    log.warn({ ...fields, ...listTlsFiles(event, tls) }, message)
+  }
 }
 
 /**
