@@ -9,6 +9,9 @@ import { build, ROOT, workspacePackages } from './workspace.js'
 export const SERVER = 'apps/kv-server'
 /** The worker thread of a cluster member always runs the build. */
 const WITH_WORKER_THREAD = ['packages/cluster', 'packages/embedded', 'packages/replica']
+/** This test also runs the builds of the libraries. `embedded` depends on the others that it needs. */
+const WARNINGS_TEST = join(ROOT, SERVER, 'test/warnings.long.test.ts')
+const WARNINGS_BUILDS = ['packages/embedded', 'packages/storage-level']
 const PACKAGES = workspacePackages()
 
 /** @param {import('vitest/node').TestProject} root */
@@ -38,6 +41,7 @@ export function requiredBuilds(files) {
     return [
       ...(canStartServer(manifest) ? [SERVER] : []),
       ...(WITH_WORKER_THREAD.includes(folder) ? ['packages/cluster'] : []),
+      ...(own.some((file) => join(file) === WARNINGS_TEST) ? WARNINGS_BUILDS : []),
       ...(folder.startsWith('apps/') ? [folder] : []),
     ]
   })
