@@ -14,6 +14,7 @@ import {
   runWithRetry,
   sampleMutants,
 } from './analysis/mutants.js'
+import { registerMutators } from './analysis/stryker-mutators.js'
 import {
   fail,
   parseInteger,
@@ -119,6 +120,7 @@ function readEquivalents() {
 
 async function findMutants() {
   const { Instrumenter } = await import(resolveTool('@stryker-mutator/instrumenter'))
+  await registerMutators()
   const logger = { debug() {}, info() {}, warn: console.warn, isDebugEnabled: () => false }
   const equivalents = readEquivalents()
   const found = []

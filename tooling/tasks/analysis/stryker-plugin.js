@@ -4,6 +4,10 @@
  */
 import { relative, sep } from 'node:path'
 import { mutantKey } from './mutants.js'
+import { registerMutators } from './stryker-mutators.js'
+
+// Stryker loads its plugins before it generates the mutants.
+await registerMutators()
 
 function factory({ sample }) {
   const check = (mutant) => {

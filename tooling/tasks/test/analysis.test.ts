@@ -1,4 +1,5 @@
 import { expect, test } from 'vitest'
+import { parseAst } from 'vitest/node'
 import { relatedFiles } from '../analysis/affected.js'
 import { findUnreached } from '../analysis/branches.js'
 import {
@@ -8,6 +9,7 @@ import {
   runWithRetry,
   sampleMutants,
 } from '../analysis/mutants.js'
+import { MUTATORS } from '../analysis/stryker-mutators.js'
 
 const range = (first: number, last = first) => ({
   start: { line: first, column: 2 },
@@ -31,6 +33,25 @@ test('the seed determines the sample of mutants, even if their lines move', () =
   expect(sample(1, 5)).toEqual(sample(1))
   expect(sample(2)).not.toEqual(sample(1))
   expect(sample(1, 0, Infinity)).toHaveLength(100)
+})
+
+test.each([
+  ['await a(); b = 1', ['await a(); -> ;', 'await a() -> a()', 'b = 1 -> ;']],
+  ['for (;;) a()', ['a() -> ;']],
+  ['if (a) await b', ['await b -> b']],
+  ['{ a() }', []],
+  ['const a = await b()', []],
+  ['class A extends B { constructor() { super(); a() } }', ['a() -> ;']],
+])('the mutants that remove a statement or an await from `%s` are %j', (source, expected) => {
+  const code = (node: { start?: number; end?: number }) =>
+    node.end === undefined ? ';' : source.slice(node.start, node.end)
+  function* mutantsIn(node: object, parent: object): Generator<string> {
+    for (const mutator of MUTATORS)
+      for (const replacement of mutator.mutate({ node, parent }))
+        yield `${code(node)} -> ${code(replacement)}`
+    for (const child of Object.values(node).flat()) if (child?.type) yield* mutantsIn(child, node)
+  }
+  expect([...mutantsIn(parseAst(source), {})]).toEqual(expected)
 })
 
 test('the mutation score counts uncovered mutants as missed, and omits equivalent mutants', () => {
