@@ -65,15 +65,30 @@ export function onlyGroupOf(disk: SharedLevelStorage): Storage {
   return wrapStorage(storage, { [Symbol.asyncDispose]: () => storage.close().then(disk.close) })
 }
 
+/** Returns a `test` function that defines only the tests whose titles match. */
+export function testsMatching(
+  titles: RegExp = /^/,
+): (title: string, run: () => Promise<void>) => void {
+  return (title, run) => {
+    if (!titles.test(title)) return
+    test(title, run)
+  }
+}
+
 /** Tests a group that is the only one in its shared directory. */
 export function testGroupConformance(
-  { quick = false, ...options }: Partial<LevelStorageOptions> & { quick?: boolean } = {},
+  {
+    quick = false,
+    titles,
+    ...options
+  }: Partial<LevelStorageOptions> & { quick?: boolean; titles?: RegExp } = {},
   createEngine?: (location: string) => Engine,
 ): void {
   const prefix = dataKeys(0).gte
   testConformance({
     fsync: false,
     quick,
+    titles,
     chunks: { gte: prefixed(prefix, CHUNK_KEYS.gte), lt: prefixed(prefix, CHUNK_KEYS.lt) },
     ...(createEngine && { createEngine }),
     open: (own) => onlyGroupOf(sharedLevelStorage({ ...options, ...own })),
@@ -83,6 +98,7 @@ export function testGroupConformance(
 export function testConformance({
   fsync,
   quick = false,
+  titles,
   open = levelStorage,
   chunks = CHUNK_KEYS,
   createEngine = (path) =>
@@ -90,13 +106,14 @@ export function testConformance({
 }: {
   fsync: boolean
   quick?: boolean
+  titles?: RegExp | undefined
   open?: (options: LevelStorageOptions) => Storage
   /** The keys of the snapshot's chunks. */
   chunks?: KeyRange
   createEngine?: (location: string) => Engine
 }): void {
   storageConformance<Disk>({
-    test,
+    test: testsMatching(titles),
     quick,
     createDisk,
     async open(disk) {

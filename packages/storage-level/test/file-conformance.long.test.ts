@@ -1,3 +1,10 @@
+import { describe } from 'vitest'
 import { testFileConformance } from './file-conformance.ts'
 
-testFileConformance({ isShared: true })
+describe('in a separate directory', () => {
+  testFileConformance({ isShared: false, quick: true })
+})
+
+describe('in a shared directory', () => {
+  testFileConformance({ isShared: true })
+})

@@ -1,3 +1,4 @@
 import { testFileConformance } from './file-conformance.ts'
 
-testFileConformance({ isShared: false, quick: true })
+// Snapshot files do not affect the log, which conformance.test.ts covers. The long tests run everything.
+testFileConformance({ isShared: false, quick: true, titles: /^(?!three Raft nodes).*snapshot/i })

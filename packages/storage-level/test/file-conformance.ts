@@ -3,7 +3,6 @@ import { readdir, readFile, writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import { storageConformance } from '@coracle/raft-core/conformance'
 import { type SmallVolume, smallVolume } from '@coracle/tooling-test-support'
-import { test } from 'vitest'
 import { openDirectory } from '../src/directory.ts'
 import type { Engine } from '../src/engine.ts'
 import { fileSystemAt } from '../src/file-system.ts'
@@ -11,7 +10,14 @@ import { LevelStorage } from '../src/level-storage.ts'
 import { createEngine } from '../src/options.ts'
 import type { RocksDbBinding } from '../src/rocksdb-binding.ts'
 import { sharedStorage } from '../src/shared/shared-storage.ts'
-import { crash, createDisk, type Disk, onlyGroupOf, removeDisk } from './conformance.ts'
+import {
+  crash,
+  createDisk,
+  type Disk,
+  onlyGroupOf,
+  removeDisk,
+  testsMatching,
+} from './conformance.ts'
 
 /** Larger than a small disk, so that no compaction changes the free space during a test. */
 const WRITE_BUFFER_BYTES = 256 << 20
@@ -60,14 +66,16 @@ async function damageSnapshot({ location }: Disk): Promise<void> {
 export function testFileConformance({
   isShared,
   quick = false,
+  titles,
   rocksdb = null,
 }: {
   isShared: boolean
   quick?: boolean
+  titles?: RegExp
   rocksdb?: RocksDbBinding | null
 }): void {
   storageConformance<Disk & { capacityBytes?: number }>({
-    test,
+    test: testsMatching(titles),
     quick,
     createDisk,
     createSmallDisk: async (capacityBytes) => ({ ...(await createDisk()), capacityBytes }),
