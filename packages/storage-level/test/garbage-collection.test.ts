@@ -10,7 +10,7 @@ import { openDirectory } from '../src/directory.ts'
 import type { Engine as StorageEngine } from '../src/engine.ts'
 import { CHUNK_KEYS, chunkKey, entryKeys, numberIn } from '../src/keys.ts'
 import { LevelStorage } from '../src/level-storage.ts'
-import { entries as entriesOf, MemoryDisk } from './memory-disk.ts'
+import { entries as entriesOf, idle, MemoryDisk } from './memory-disk.ts'
 
 type Engine = ClassicLevel<Uint8Array, Uint8Array>
 
@@ -142,6 +142,26 @@ test('garbage collection does not delete new entries after a reset to an earlier
   await using again = open()
   await again.load()
   expect(await again.entries(11, 21, { maxBytes: 1_000 })).toHaveLength(10)
+})
+
+test('collection that resumes after a restart does not delete the entries of a reset', async () => {
+  const disk = new MemoryDisk()
+  {
+    await using storage = await disk.load()
+    await storage.append(batch(1, 11))
+    await storage.compact({ index: 10, term: 1 })
+  }
+  // Collection resumes only after the compacted range has been measured.
+  let finishMeasuring = (): void => {}
+  const measured = new Promise<number>((resolve) => (finishMeasuring = () => resolve(0)))
+  disk.engine.approximateSize = () => measured
+  await using storage = await disk.load()
+  const resetting = storage.append({ ...batch(3, 6), reset: { index: 2, term: 1 } })
+  await idle()
+  finishMeasuring()
+  await resetting
+  await idle()
+  expect(await storage.entries(3, 6, { maxBytes: Infinity })).toHaveLength(3)
 })
 
 test('interrupted garbage collection resumes after a restart', async () => {

@@ -1,6 +1,6 @@
-/** Tests how the engine avoids google/leveldb 320, and when it asks to be reopened. */
+/** Tests how the engine avoids google/leveldb 320, how it detects a takeover, and when it asks to be reopened. */
 import { randomBytes } from 'node:crypto'
-import { mkdtemp, rm, truncate } from 'node:fs/promises'
+import { mkdtemp, readdir, rm, truncate } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { ClassicLevel } from 'classic-level'
@@ -75,6 +75,29 @@ describe('a compaction never keeps two versions of a key', () => {
     expect(write).toHaveBeenCalledOnce()
   })
 })
+
+test('a process that fails to get the lock does not disturb the owner', async () => {
+  await expect(new LevelDbEngine(location, BUFFER_BYTES, false).open()).rejects.toMatchObject({
+    cause: { code: 'LEVEL_LOCKED' },
+  })
+  expect(() => engine.checkOwnership()).not.toThrow()
+})
+
+test.each(['.owner-', 'MANIFEST-'])(
+  'no compaction starts after another process has deleted the file %s*',
+  async (prefix) => {
+    const compactRange = vi.spyOn(ClassicLevel.prototype, 'compactRange')
+    const names = await readdir(location)
+    await rm(
+      join(
+        location,
+        names.find((name) => name.startsWith(prefix))!,
+      ),
+    )
+    await expect(compact()).rejects.toThrow('opened by another process')
+    expect(compactRange).not.toHaveBeenCalled()
+  },
+)
 
 test('classic-level releases a snapshot synchronously', async () => {
   const database = new ClassicLevel(join(location, 'other'))

@@ -16,6 +16,7 @@ type Row = [key: Uint8Array, value: Uint8Array]
 export interface OpenOptions {
   readonly fsync?: boolean
   readonly snapshotFiles?: boolean
+  readonly writeBufferBytes?: number
 }
 
 const hex = (key: Uint8Array): string => Buffer.from(key).toString('hex')
@@ -175,12 +176,16 @@ export class MemoryDisk {
     return this.calls.slice(before)
   }
 
-  async openDatabase({ fsync = true, snapshotFiles = true }: OpenOptions = {}): Promise<Database> {
+  async openDatabase({
+    fsync = true,
+    snapshotFiles = true,
+    writeBufferBytes,
+  }: OpenOptions = {}): Promise<Database> {
     const { engine, fileSystem } = this
     await engine.open()
     const options = { location: 'memory', fileSystem, fsync, isEnabled: snapshotFiles }
     const files = SnapshotFiles.of(options, this.fileNames)
-    const database = new Database('memory', engine, { sync: fsync, files })
+    const database = new Database('memory', engine, { sync: fsync, files, writeBufferBytes })
     if (this.table.rows(BOUNDS_KEYS).length === 0)
       await database.write((batch) => WriteSequence.create(batch))
     return database
