@@ -6,7 +6,9 @@ import { join } from 'node:path'
 import { smallVolume, until } from '@coracle/tooling-test-support'
 import { beforeEach, describe, expect, test, vi } from 'vitest'
 import { CompactionSpace } from '../src/compaction-space.ts'
+import { Database } from '../src/database.ts'
 import { type SharedLevelStorage, sharedLevelStorage } from '../src/index.ts'
+import { entryKeys } from '../src/keys.ts'
 import { entries, MemoryDisk } from './memory-disk.ts'
 
 vi.mock('node:fs/promises', { spy: true })
@@ -31,6 +33,38 @@ test.each([
     await expect(space.check(deleted * MIB)).rejects.toThrow(`needs ${needed * MIB} free bytes`)
   },
 )
+
+test('a step of a compaction needs space for the data that it copies, and for the log', async () => {
+  const disk = new MemoryDisk()
+  const list = async () => ['1.log', '2.ldb']
+  const size = async () => 8 * MIB
+  const space = new CompactionSpace('memory', { ...disk.fileSystem, list, size }, 'LevelDB')
+  await expect(space.checkStep(32 * MIB), 'the free space is unknown').resolves.toBeUndefined()
+  disk.setFreeBytes(50 * MIB)
+  await expect(space.checkStep(32 * MIB)).rejects.toThrow(`needs ${51 * MIB} free bytes`)
+})
+
+test('a background compaction starts only after a check of the space for the recent tables', async () => {
+  const disk = new MemoryDisk()
+  disk.engine.approximateSize = async () => 32 * MIB
+  disk.engine.recentTables = () => ({ bytes: 3 * MIB, isBacklog: false })
+  const space = new CompactionSpace('memory', disk.fileSystem, 'LevelDB')
+  const checkStep = vi.spyOn(space, 'checkStep').mockRejectedValue(new Error('input/output error'))
+  const database = new Database('memory', disk.engine, { sync: false, space })
+  await new Promise<void>((resolve) => database.reclaim(entryKeys(0, 10), resolve))
+  expect(checkStep).toHaveBeenCalledExactlyOnceWith(3 * MIB)
+  expect(disk.compactions).toEqual([])
+  await expect(database.write(() => {})).rejects.toThrow('input/output error')
+})
+
+test('no background compaction starts after the database is closed', async () => {
+  const disk = new MemoryDisk()
+  disk.engine.approximateSize = async () => 32 * MIB
+  const database = await disk.openDatabase()
+  const reclaiming = new Promise<void>((resolve) => database.reclaim(entryKeys(0, 10), resolve))
+  await Promise.all([database.close(), reclaiming])
+  expect(disk.compactions).toEqual([])
+})
 
 describe('with a group of 4 MiB, and 2 MiB of free space', () => {
   let location = ''

@@ -1,8 +1,9 @@
 /** Tests the second names that protect LevelDB's write-ahead logs while it opens a database. */
-import { readdirSync } from 'node:fs'
-import { mkdtemp, readFile, rm, writeFile } from 'node:fs/promises'
+import { readdirSync, renameSync } from 'node:fs'
+import { link, mkdir, mkdtemp, readFile, rename, rm, statfs, writeFile } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
+import { setTimeout as sleep } from 'node:timers/promises'
 import { ClassicLevel } from 'classic-level'
 import { beforeEach, describe, expect, test, vi } from 'vitest'
 import { logName, logNumbers } from '../src/journal.ts'
@@ -10,8 +11,10 @@ import { fragmentEnd } from '../src/leveldb-log.ts'
 import { KEPT_PREFIX } from '../src/leveldb/kept-logs.ts'
 import { type LevelDb, openSafely } from '../src/leveldb/open.ts'
 import { syncDirectory } from '../src/sync-directory.ts'
+import { copyLiveDirectory } from './live-copy.ts'
 import { idle } from './memory-disk.ts'
 
+vi.mock('node:fs/promises', { spy: true })
 vi.mock('../src/sync-directory.ts')
 
 const [A, B] = [Buffer.from('a'), Buffer.from('b')]
@@ -21,14 +24,17 @@ let location = ''
 /** The file names at each completed sync of the directory. A power failure restores the last list. */
 let synced: string[][] = []
 beforeEach(async () => {
-  location = await mkdtemp(join(tmpdir(), 'storage-level-'))
+  vi.resetAllMocks()
+  const root = await mkdtemp(join(tmpdir(), 'storage-level-'))
+  location = join(root, 'data')
+  await mkdir(location)
   synced = []
   vi.mocked(syncDirectory).mockImplementation(async () => {
     const names = readdirSync(location)
     await idle()
     synced.push(names)
   })
-  return () => rm(location, { recursive: true })
+  return () => rm(root, { recursive: true })
 })
 
 const path = (name: string) => join(location, name)
@@ -80,6 +86,29 @@ test.each([
   expect(await restartAndRead()).toEqual({ a: 'old', b: 'new' })
 })
 
+test('a crash at any step of a start that skips a log loses no write', async () => {
+  const [older] = await writeTwoLogs()
+  const copies: string[] = []
+  async function copy(): Promise<void> {
+    copies.push(`${location}-${copies.length}`)
+    copyLiveDirectory(location, copies.at(-1)!)
+  }
+  await vi.mocked(syncDirectory).withImplementation(copy, async () => {
+    const opening = openSafely(location, true, async (options) => {
+      await rm(older!)
+      return await openUnprotected(options).finally(copy)
+    })
+    await expect(opening).rejects.toThrow('No data was lost')
+  })
+  expect(copies, 'two logs are kept, LevelDB opens, and two are put back').toHaveLength(5)
+  // LevelDB would open first if the start did not wait for the logs to be put back.
+  vi.mocked(rename).mockImplementation(async (from, to) => {
+    if (String(from).includes(KEPT_PREFIX)) await sleep(100)
+    renameSync(from, to)
+  })
+  for (location of copies) expect(await restartAndRead()).toEqual({ a: 'old', b: 'new' })
+})
+
 describe('a kept log that reappears does not undo a later write', () => {
   test.each<[string, (database: LevelDb) => Promise<unknown>]>([
     ['that is in the current log', async () => {}],
@@ -112,10 +141,18 @@ describe('a kept log that reappears does not undo a later write', () => {
   })
 })
 
-test('kept logs are durable before LevelDB reads the logs, and their deletion before any write', async () => {
-  await writeTwoLogs()
-  let durable: string[] = []
-  await using _ = await open(() => (durable = keptIn(synced.at(-1))))
-  expect(durable).toHaveLength(2)
-  expect(keptIn(synced.at(-1))).toEqual([])
-})
+test.each([
+  ['links', true],
+  ['copies', false],
+])(
+  'kept %s are durable before LevelDB reads the logs, and their deletion before any write',
+  async (_kind, hasLinks) => {
+    await writeTwoLogs()
+    if (!hasLinks) vi.mocked(link).mockRejectedValue(new Error('not supported'))
+    vi.mocked(statfs).mockResolvedValue({ blocks: 2 ** 40, bavail: 2 ** 40, bsize: 1 } as never)
+    let durable: string[] = []
+    await using _ = await open(() => (durable = keptIn(synced.at(-1))))
+    expect(durable).toHaveLength(2)
+    expect(keptIn(synced.at(-1))).toEqual([])
+  },
+)

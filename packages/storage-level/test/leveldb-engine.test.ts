@@ -99,6 +99,12 @@ test.each(['.owner-', 'MANIFEST-'])(
   },
 )
 
+test('close waits for queued writes', async () => {
+  const [, last] = await Promise.all([put(), put(), engine.close()])
+  await engine.open()
+  expect(Buffer.compare((await engine.get(KEY))!, last)).toBe(0)
+})
+
 test('classic-level releases a snapshot synchronously', async () => {
   const database = new ClassicLevel(join(location, 'other'))
   await database.open()
@@ -108,6 +114,25 @@ test('classic-level releases a snapshot synchronously', async () => {
   expect(release).toHaveBeenCalledOnce()
   await closing
   await database.close()
+})
+
+test('the table of a recovered log counts as recent', async () => {
+  const batch = engine.batch()
+  batch.put(KEY, randomBytes(0.75 * BUFFER_BYTES))
+  await batch.write({ sync: false })
+  await engine.close()
+  await engine.open()
+  expect(engine.recentTables()).toEqual({ bytes: 1 << 20, isBacklog: false })
+})
+
+test.each([
+  [3, 10, false],
+  [4, 10, true],
+  [3, 11, true],
+])('%i tables in level 0 and %i MiB in level 1 are a backlog: %s', (tables, size, isBacklog) => {
+  const stats = `  0  ${tables}  20  0\n  1  5  ${size}  0\n  2  50  100  0\n`
+  vi.spyOn(ClassicLevel.prototype, 'getProperty').mockReturnValue(stats)
+  expect(engine.recentTables()).toEqual({ bytes: (20 + size) << 20, isBacklog })
 })
 
 test.each([

@@ -1,5 +1,5 @@
 /** Tests the order of operations while the database closes and reopens its engine. */
-import { expect, test } from 'vitest'
+import { expect, test, vi } from 'vitest'
 import type { Database } from '../src/database.ts'
 import { idle, isPending, MemoryDisk } from './memory-disk.ts'
 
@@ -56,6 +56,15 @@ test('close waits for a reopening, and leaves the engine closed', async () => {
   await Promise.allSettled([writing])
   await closing
   expect(disk.calls.findLast((call) => call === 'open' || call === 'close')).toBe('close')
+})
+
+test('the need for a reopening is checked only once per write buffer', async () => {
+  const disk = new MemoryDisk()
+  const needsReopening = (disk.engine.needsReopening = vi.fn(async () => false))
+  const database = await disk.openDatabase({ writeBufferBytes: 500 })
+  // Each value has 8 bytes.
+  for (let count = 0; count < 100; count++) await write(database)
+  expect(needsReopening).toHaveBeenCalledOnce()
 })
 
 test('no reopening starts after close', async () => {

@@ -45,6 +45,26 @@ test('small ranges are compacted together, but not across much live data', async
   ])
 })
 
+test('neighbouring ranges are not compacted together if the step would be too large', async () => {
+  const { reclaimer, compacted } = create()
+  await reclaimer.add(entryKeys(0, 150))
+  await reclaimer.add(entryKeys(150, 1_700))
+  expect(compacted).toEqual([
+    [0, 150],
+    [150, 1_700],
+  ])
+})
+
+test('the steps of a large range cover all of it', async () => {
+  const { reclaimer, tables, compacted } = create()
+  tables.checkSpace.mockImplementation(idle)
+  await reclaimer.add(entryKeys(0, 2_000))
+  expect(compacted).toEqual([
+    [0, 1_000],
+    [1_000, 2_000],
+  ])
+})
+
 test('a stop ends the compaction of a large range after one step', async () => {
   const { reclaimer, tables, pause, resume } = create()
   pause()
