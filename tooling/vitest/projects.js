@@ -38,7 +38,8 @@ const V8_FLAGS = [
  */
 export function testProjects(mode) {
   return selectSuites(mode).map(({ dir, name, tests, files }) => {
-    const inTier = (file) => mode !== (isLong(file) ? 'quick' : 'long')
+    const inTier = (file) =>
+      isLong(file) ? mode !== 'quick' : mode === 'quick' || (mode !== 'long' && !isRerun(dir, file))
     const apart = files.filter((file) => inTier(file) && needsOwnProcess(join(dir, file)))
     const exclude = [...files.filter((file) => !inTier(file)), ...apart]
     const include = tests.map((directory) => `${directory}/**/*.test.ts`)
@@ -94,10 +95,16 @@ export function isLong(file) {
   return file.endsWith('.long.test.ts')
 }
 
+/** Whether a long test file imports this file (see long.ts). A process can load it only once. */
+export function isRerun(dir, file) {
+  const long = join(dir, file.replace(/\.test\.ts$/, '.long.test.ts'))
+  return existsSync(long) && readFileSync(long, 'utf8').includes(`import './${basename(file)}'`)
+}
+
 /** Also checks the helpers that the file imports from its own directory. */
 function needsOwnProcess(path) {
   const source = readFileSync(path, 'utf8')
-  const helpers = [...source.matchAll(/ from '(\.\/[^']+\.ts)'$/gm)]
+  const helpers = [...source.matchAll(/(?: from|^import) '(\.\/[^']+\.ts)'$/gm)]
     .map(([, name]) => join(dirname(path), name))
     .filter((helper) => existsSync(helper))
   return [source, ...helpers.map((helper) => readFileSync(helper, 'utf8'))].some((text) =>
