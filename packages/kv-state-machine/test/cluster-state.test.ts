@@ -1,4 +1,5 @@
 import { CodecError } from '@coracle/raft-core/codec'
+import { scaled } from '@coracle/tooling-vitest/long'
 import { describe, expect, test } from 'vitest'
 import {
   type Alarm,
@@ -214,7 +215,7 @@ test('defragmentation frees memory and does not change readable data', async () 
   expect(machine.tidySome()).toBe(false)
 })
 
-test.each([0, 131_050, 140_000])(
+test.each(scaled([131_050, 140_000], [0, 131_050, 140_000]))(
   'less than 10 percent of allocated memory is unused after defragmentation (value size: %i bytes)',
   (length) => {
     const machine = kvStateMachine()

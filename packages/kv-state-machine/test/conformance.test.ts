@@ -3,6 +3,7 @@ import {
   durableStateMachineConformance,
   stateMachineConformance,
 } from '@coracle/raft-core/conformance'
+import { sample } from '@coracle/tooling-vitest/long'
 import { describe, test } from 'vitest'
 import {
   attributeCommand,
@@ -95,7 +96,7 @@ describe('state machine conformance', () => {
 })
 
 // Disabling the cache forces reads from disk.
-describe.each([{}, { cacheBytes: 0, sweepAtOnce: 0, sweepPerCommand: 1 }])(
+describe.each(sample([{}, { cacheBytes: 0, sweepAtOnce: 0, sweepPerCommand: 1 }], 1))(
   'durable state machine conformance with options %o',
   (options) => {
     durableStateMachineConformance<MemoryStateDisk, KvResult>({

@@ -1,5 +1,6 @@
 /** Checks descending index scans against ascending scans. */
 import * as fc from 'fast-check'
+import { scaled } from '@coracle/tooling-vitest/long'
 import { expect, test } from 'vitest'
 import { kvStateMachine } from '../src/index.ts'
 import { applyDelete, applyPut, pairs, read } from './requests.ts'
@@ -32,5 +33,5 @@ test('a descending read returns the same keys as an ascending read, in reverse o
     expect(pairs(last).join()).toBe(expected.slice(0, limit || Infinity).join())
     expect([last.count, last.more]).toEqual([all.count, limit > 0 && expected.length > limit])
   })
-  fc.assert(check, { seed: 1, numRuns: 60 })
+  fc.assert(check, { seed: 1, numRuns: scaled(20, 60) })
 })

@@ -1,9 +1,10 @@
 import { seededRandom } from '@coracle/raft-core/conformance'
+import { scaled } from '@coracle/tooling-vitest/long'
 import { expect, test } from 'vitest'
 import { dueQueue } from '../src/maintenance/due-queue.ts'
 
 test('DueQueue matches a sorted-list model under random updates and deletes', () => {
-  for (let seed = 1; seed <= 50; seed++) {
+  for (let seed = 1; seed <= scaled(10, 50); seed++) {
     const roll = seededRandom(seed)
     const queue = dueQueue()
     const model = new Map<bigint, number>()

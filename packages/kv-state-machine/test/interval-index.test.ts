@@ -1,4 +1,5 @@
 import * as fc from 'fast-check'
+import { scaled } from '@coracle/tooling-vitest/long'
 import { expect, test } from 'vitest'
 import { RoundRobin } from '../src/watch/round-robin.ts'
 import { IntervalIndex } from '../src/watch/interval-index.ts'
@@ -38,7 +39,7 @@ test('the interval tree matches a linear search under random inserts and removal
         expect(found.size).toBe(expected.length)
       }
     }),
-    { numRuns: 300 },
+    { numRuns: scaled(50, 300) },
   )
 })
 

@@ -1,3 +1,4 @@
+import { longTest } from '@coracle/tooling-vitest/long'
 import { describe, expect, test } from 'vitest'
 import { resolveOptions } from '../src/options.ts'
 import type { NodeId } from '../src/types.ts'
@@ -189,7 +190,7 @@ describe('leadership transfer backoff', () => {
     return ticksUntilLeader(cluster, 'a') / T
   }
 
-  test('leadership transfers to a crash-looping node back off exponentially', () => {
+  longTest('leadership transfers to a crash-looping node back off exponentially', () => {
     const cluster = ledByA({ a: 2, b: 1, c: 1 })
     const waits = Array.from({ length: 8 }, () => crashAndReturn(cluster))
     expect(waits).toEqual([5, 10, 20, 40, 80, 160, 320, 320])

@@ -1,12 +1,13 @@
 import { type SharedTransport, sharedTransport, type Transport } from '@coracle/raft-core'
 import { transportConformance } from '@coracle/raft-core/conformance'
+import { longTest } from '@coracle/tooling-vitest/long'
 import { test } from 'vitest'
 import { memoryNetwork } from '../src/index.ts'
 
 // Only the groups stop and restart here. Their processes stay connected.
 transportConformance({
   reportsDown: true,
-  test,
+  test: (name, run) => (/large batches|20 MiB/.test(name) ? longTest : test)(name, run),
   floodMessages: 200,
   open: async () => {
     const network = memoryNetwork()

@@ -4,9 +4,12 @@ import { certify } from '@coracle/tooling-test-support/certificates'
 import { startSlowProxy } from '@coracle/tooling-test-support'
 import { existsSync } from 'node:fs'
 import { captureWarnings } from '@coracle/tooling-test-support/warnings'
+import { longTest } from '@coracle/tooling-vitest/long'
 import { beforeAll, test } from 'vitest'
 import { tcpTransport } from '../src/index.ts'
 
+/** These tests transfer megabytes. */
+const LONG = /large batches|largest command|20 MiB|receiver is slow|data slowly/
 /** These tests only wait for real keepalive timeouts, so they can wait at the same time. */
 const WAITING = /keepalive timeout|maxConnections is low|connection (stalls|stops delivering)/
 
@@ -16,7 +19,10 @@ beforeAll(() => captureWarnings(/cannot connect to node b/)[Symbol.dispose])
 networkTransportConformance({
   reportsDown: true,
   verifiesCallers: true,
-  test: (name, run) => (WAITING.test(name) ? test.concurrent : test)(name, run),
+  test(name, run) {
+    if (LONG.test(name)) longTest(name, run)
+    else (WAITING.test(name) ? test.concurrent : test)(name, run)
+  },
   unixSocketTest(name, run) {
     test(name, (context) => {
       context.skip(process.platform === 'win32', 'Windows has no Unix socket files')

@@ -1,4 +1,5 @@
 /** Tests the rules of the group host's design page: no call acts on silence or on a guessed identity. */
+import { scaled } from '@coracle/tooling-vitest/long'
 import { describe, expect, test } from 'vitest'
 import { stream } from '../../src/conformance/applying.ts'
 import { collect } from '../../src/conformance/check.ts'
@@ -381,16 +382,16 @@ describe('move', () => {
 
   test('with from and to is cancelled at any step by the original members', async () => {
     const hosts = await Hosts.start('abcd')
-    const names = Array.from({ length: 30 }, (_, delayMs) => `room-${delayMs}`)
+    const names = Array.from({ length: scaled(6, 30) }, (_, at) => `room-${at}`)
     for (const name of names) {
       await hosts.at('a').create(name, ABC)
       await hosts.write('a', name, 'first')
     }
     await pass(2_000)
-    for (const [delayMs, name] of names.entries()) {
+    for (const [at, name] of names.entries()) {
       const cancel = new AbortController()
       const moving = outcomes([hosts.at('b').move(name, { from: 'a', to: 'd' }, cancel)])
-      await pass(delayMs)
+      await pass(at * scaled(2, 1))
       cancel.abort()
       await moving
       await hosts.at('b').move(name, { members: ABC })

@@ -1,3 +1,4 @@
+import { longTest } from '@coracle/tooling-vitest/long'
 import { describe, expect, test } from 'vitest'
 import { encodePacket, envelope, Kind } from '../../src/shared-transport/packets.ts'
 import { bootstrapMembership, sharedTransport, startNode } from '../../src/index.ts'
@@ -214,7 +215,7 @@ describe('create', () => {
     expect(await hosts.read('c', 'room')).toEqual(['first'])
   })
 
-  test('spreads the leaders, and returns them after a restart', async () => {
+  longTest('spreads the leaders, and returns them after a restart', async () => {
     const hosts = await Hosts.start('abc')
     for (let group = 0; group < 30; group++) await hosts.at('a').create(`${group}`, ABC)
     const leading = () => ABC.map((id) => hosts.at(id).status().leading)

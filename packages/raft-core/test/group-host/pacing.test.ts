@@ -1,3 +1,4 @@
+import { longTest, sample } from '@coracle/tooling-vitest/long'
 import { expect, test } from 'vitest'
 import { decodePackets, Kind } from '../../src/shared-transport/packets.ts'
 import type { GroupHostOptions } from '../../src/group-host/index.ts'
@@ -35,20 +36,25 @@ async function startCrowd(options: Partial<GroupHostOptions<Room>> = {}) {
   return { hosts, status, watch, leading: () => ABC.map((id) => status(id).leading) }
 }
 
-test.each<[string, (hosts: Hosts) => unknown, (hosts: Hosts) => unknown]>([
-  ['a clean stop', (hosts) => hosts.stop('c'), (hosts) => hosts.start('c', OPTIONS)],
-  ['a partition', ({ network }) => network.partition('c'), ({ network }) => network.heal()],
-  [
-    'a process that cannot send',
-    ({ network }) => (network.loses = ({ from }) => from === 'c'),
-    ({ network }) => network.heal(),
-  ],
-  [
-    'a process whose replicas fail to start',
-    (hosts) => hosts.stop('c').then(() => hosts.start('c', { start: failToStart })),
-    (hosts) => hosts.stop('c').then(() => hosts.start('c', OPTIONS)),
-  ],
-])('groups wake a few at a time, and pause again, during and after %s', async (_, fail, repair) => {
+test.each(
+  sample<[string, (hosts: Hosts) => unknown, (hosts: Hosts) => unknown]>(
+    [
+      ['a clean stop', (hosts) => hosts.stop('c'), (hosts) => hosts.start('c', OPTIONS)],
+      ['a partition', ({ network }) => network.partition('c'), ({ network }) => network.heal()],
+      [
+        'a process that cannot send',
+        ({ network }) => (network.loses = ({ from }) => from === 'c'),
+        ({ network }) => network.heal(),
+      ],
+      [
+        'a process whose replicas fail to start',
+        (hosts) => hosts.stop('c').then(() => hosts.start('c', { start: failToStart })),
+        (hosts) => hosts.stop('c').then(() => hosts.start('c', OPTIONS)),
+      ],
+    ],
+    1,
+  ),
+)('groups wake a few at a time, and pause again, during and after %s', async (_, fail, repair) => {
   const { hosts, status, watch, leading } = await startCrowd()
   const before = leading()
   await fail(hosts)
@@ -63,22 +69,27 @@ test.each<[string, (hosts: Hosts) => unknown, (hosts: Hosts) => unknown]>([
   expect(ABC.map((id) => status(id).degraded)).toEqual([0, 0, 0])
 })
 
-test.each<[string, (message: Message) => boolean]>([
-  ['is partitioned', ({ from, to }) => from === 'c' || to === 'c'],
-  ['cannot send', ({ from }) => from === 'c'],
-])('the groups of a process that %s pause without a leader', async (_, loses) => {
+test.each(
+  sample<[string, (message: Message) => boolean]>([
+    ['is partitioned', ({ from, to }) => from === 'c' || to === 'c'],
+    ['cannot send', ({ from }) => from === 'c'],
+  ]),
+)('the groups of a process that %s pause without a leader', async (_, loses) => {
   const { hosts, status, watch } = await startCrowd()
   hosts.network.loses = loses
   expect(await watch('c', 25_000)).toBeLessThanOrEqual(MAX_AWAKE)
   expect(status('c')).toMatchObject({ paused: NAMES.length, leaderless: NAMES })
 })
 
-test('a replica that cannot reach its leader pauses, although a majority is reachable', async () => {
-  const { hosts, watch } = await startCrowd({ maxPacedGroups: undefined })
-  hosts.network.loses = ({ from, to }) => from !== 'b' && to !== 'b'
-  await pass(18_000)
-  expect(await watch('abc', 2_000)).toBe(0)
-})
+longTest(
+  'a replica that cannot reach its leader pauses, although a majority is reachable',
+  async () => {
+    const { hosts, watch } = await startCrowd({ maxPacedGroups: undefined })
+    hosts.network.loses = ({ from, to }) => from !== 'b' && to !== 'b'
+    await pass(18_000)
+    expect(await watch('abc', 2_000)).toBe(0)
+  },
+)
 
 test('a request does not wait for the pacers', async () => {
   const { hosts } = await startCrowd()
@@ -133,19 +144,22 @@ test('a poll wakes a replica that has missed the return of its members', async (
   await until(() => hosts.at('a').status().leading + hosts.at('b').status().leading === 1)
 })
 
-test('repeated restarts do not keep groups awake while they wait for their preferred leader', async () => {
-  const { hosts, watch, leading } = await startCrowd({ maxPacedGroups: undefined })
-  const before = leading()
-  for (const probationMs of [5_000, 10_000, 20_000]) {
-    await hosts.stop('c')
-    await pass(2_000)
-    await hosts.start('c')
-    await pass(2_000)
-    expect(await watch('abc', 2_000)).toBe(0)
-    await pass(2 * probationMs)
-    expect(leading()).toEqual(before)
-  }
-})
+longTest(
+  'repeated restarts do not keep groups awake while they wait for their preferred leader',
+  async () => {
+    const { hosts, watch, leading } = await startCrowd({ maxPacedGroups: undefined })
+    const before = leading()
+    for (const probationMs of [5_000, 10_000, 20_000]) {
+      await hosts.stop('c')
+      await pass(2_000)
+      await hosts.start('c')
+      await pass(2_000)
+      expect(await watch('abc', 2_000)).toBe(0)
+      await pass(2 * probationMs)
+      expect(leading()).toEqual(before)
+    }
+  },
+)
 
 test('paused groups close and fail over although closing another group hangs', async () => {
   let release = (): void => {}

@@ -1,4 +1,5 @@
 /** Without requests, background work ends. Every group is then complete, or the status names it. */
+import { longTest, sample } from '@coracle/tooling-vitest/long'
 import { describe, expect, test } from 'vitest'
 import type { GroupHostOptions } from '../../src/group-host/index.ts'
 import { formatMetrics } from '../../src/index.ts'
@@ -53,7 +54,7 @@ const commandsOn = (hosts: Hosts, id: string, name: string) =>
     ?.disk?.entries.filter(({ type }) => type === 'command').length
 
 describe('the members stop loading each other', () => {
-  test.each([3_000, 70_000])('if a load takes %i ms', async (delayMs) => {
+  test.each(sample([3_000, 70_000]))('if a load takes %i ms', async (delayMs) => {
     const { hosts, loads, expectRest } = await startGroups(['room'])
     loads.delayMs = () => delayMs
     await hosts.at('a').get('room')
@@ -62,7 +63,7 @@ describe('the members stop loading each other', () => {
     await expectRest()
   })
 
-  test.each(ABC)('if %s holds the group', async (id) => {
+  test.each(sample(ABC))('if %s holds the group', async (id) => {
     const { hosts, expectRest } = await startGroups(['room'])
     const held = await hosts.at(id).hold('room')
     await pass(10_000)
@@ -72,7 +73,7 @@ describe('the members stop loading each other', () => {
     await until(() => hosts.at(id).status().unloaded === 1)
   })
 
-  test('if three followers are unloaded at different times', async () => {
+  longTest('if three followers are unloaded at different times', async () => {
     const ids = [...ABC, 'd']
     const { hosts, loads, expectRest } = await startGroups(['room'], UNLOAD, ids)
     const holds = await Promise.all(ids.map(async (id) => (await hosts.at(id).hold('room'))!))
@@ -90,7 +91,7 @@ describe('the members stop loading each other', () => {
     await expectRest()
   })
 
-  test('although other groups wait for starts that hang', async () => {
+  longTest('although other groups wait for starts that hang', async () => {
     const names = ['1', '2', '3', '4', '5', '6']
     const { hosts, loads } = await startGroups(names, { ...UNLOAD, maxLoadedGroups: 1 })
     await hosts.at('a').create('healthy', ['a', 'b'])
@@ -108,7 +109,7 @@ describe('the members stop loading each other', () => {
     expect(count).toBe(2)
   })
 
-  test('if messages are still in flight when a replica is unloaded', async () => {
+  longTest('if messages are still in flight when a replica is unloaded', async () => {
     const names = ['1', '2', '3', '4', '5', '6']
     const { hosts, launch, expectRest } = await startGroups(['held', ...names], {
       ...UNLOAD,
@@ -160,7 +161,7 @@ describe('if a member has another group of the same name', () => {
     return started
   }
 
-  test.each(['c', 'c~1'])(
+  test.each(sample(['c', 'c~1'], 1))(
     'both groups rest, and the status shows that %s is missing',
     async (id) => {
       const { hosts, expectRest } = await startConflict(id, UNLOAD)
@@ -188,7 +189,7 @@ describe('if a member has another group of the same name', () => {
   })
 })
 
-test('a member whose starts hang does not take the slots of the other processes', async () => {
+longTest('a member whose starts hang does not take the slots of the other processes', async () => {
   const names = Array.from({ length: 12 }, (_, at) => `${at}`)
   const { hosts, loads } = await startGroups(names, { ...UNLOAD, maxLoadedGroups: 1 })
   loads.delayMs = (id) => (id === 'c' ? 60_000 : 0)
@@ -456,7 +457,7 @@ describe('with members that load slowly', () => {
     await expectRest()
   })
 
-  test('many empty replicas learn of their removal without flooding the members', async () => {
+  longTest('many empty replicas learn of their removal without flooding the members', async () => {
     const names = Array.from({ length: 100 }, (_, index) => `room-${index}`)
     const { hosts } = await returnAfterRemoval(names)
     const { sent } = hosts.network

@@ -1,3 +1,4 @@
+import { longTest, sample } from '@coracle/tooling-vitest/long'
 import { describe, expect, test } from 'vitest'
 import { decodePackets, Kind } from '../../src/shared-transport/packets.ts'
 import type { GroupHostOptions } from '../../src/group-host/index.ts'
@@ -50,7 +51,7 @@ test('an idle group is unloaded, and a request on any member loads it quickly', 
   expect(await hosts.read('a', 'room')).toEqual(['first', ...ABC])
 })
 
-test('an unloaded group does not start after a restart, a failure or a partition', async () => {
+longTest('an unloaded group does not start after a restart, a failure or a partition', async () => {
   const { hosts, starts, restart } = await startUnloaded()
   await restart('abc')
   await pass(5_000)
@@ -105,7 +106,7 @@ test('a call on an unloaded node has no effect, and says to call get', async () 
   expect([await node.stopped, await hosts.read('b', 'room')]).toEqual([null, ['first']])
 })
 
-test('a held replica serves after the other members were unloaded', async () => {
+longTest('a held replica serves after the other members were unloaded', async () => {
   const { hosts, loaded } = await startUnloaded()
   for (const id of ABC) {
     using held = (await hosts.at(id).hold('room'))!
@@ -162,7 +163,7 @@ test('a replica with uncommitted entries is unloaded without a quorum, and commi
   await until(() => ABC.every(isCommitted))
 })
 
-test('the polls of a member without a quorum do not keep loading the others', async () => {
+longTest('the polls of a member without a quorum do not keep loading the others', async () => {
   const { hosts, starts } = await startUnloaded('abcde')
   await hosts.at('a').move('room', { members: ['a', 'b', 'c', 'd', 'e'] })
   await pass(20_000)
@@ -249,11 +250,13 @@ test('a start without unloading makes the next start load every replica', async 
 const isPositionsCall = (message: Message): boolean =>
   'groups' in message && new TextDecoder().decode(message.groups).includes('"positions"')
 
-describe.each<[string, Options, (message: Message) => boolean]>([
-  ['unload', UNLOAD, () => false],
-  ['do not unload', {}, () => false],
-  ['run release 0.8', {}, isPositionsCall],
-])(
+describe.each(
+  sample<[string, Options, (message: Message) => boolean]>([
+    ['unload', UNLOAD, () => false],
+    ['do not unload', {}, () => false],
+    ['run release 0.8', {}, isPositionsCall],
+  ]),
+)(
   'alongside processes that %s and have restarted, a process that has missed',
   (_, others, loses) => {
     async function miss(change: (hosts: Hosts) => Promise<unknown>, isPartition: boolean) {
@@ -316,7 +319,7 @@ test('a replica whose other members were retired finds its group on other proces
   expect(hosts.storing('room')).toBe('de')
 })
 
-test('the log that a load replays does not grow with the number of loads', async () => {
+longTest('the log that a load replays does not grow with the number of loads', async () => {
   const { hosts, loaded } = await startUnloaded()
   for (let cycle = 0; cycle < 40; cycle++) {
     await hosts.read('a', 'room')
@@ -395,7 +398,7 @@ describe('maxLoadedGroups', () => {
     expect(outcomes.map(({ status }) => status)).toEqual(NAMES.map(() => 'fulfilled'))
   })
 
-  test('limits the rate at which moves load groups', async () => {
+  longTest('limits the rate at which moves load groups', async () => {
     const hosts = await Hosts.start('abcd', { ...UNLOAD, maxPacedGroups: 1 })
     const names = Array.from({ length: 12 }, (_, at) => `${at}`)
     for (const name of names) await hosts.at('a').create(name, ABC)
@@ -411,7 +414,7 @@ test.each([{ unloadAfterMs: 999 }, { maxLoadedGroups: 0 }])('%o is rejected', as
   await expect(new Hosts(['a']).start('a', options)).rejects.toThrow(RangeError)
 })
 
-test('the status shows a replica that is loaded before its position was compared', async () => {
+longTest('the status shows a replica that is loaded before its position was compared', async () => {
   const { hosts, launch } = await startUnloaded()
   await hosts.stop('c')
   await hosts.write('a', 'room', 'missed')

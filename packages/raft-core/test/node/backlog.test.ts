@@ -1,3 +1,4 @@
+import { longTest, sample } from '@coracle/tooling-vitest/long'
 import { describe, expect, test } from 'vitest'
 import type { Command } from '../../src/contracts/state-machine.ts'
 import type { AppendEntries } from '../../src/messages.ts'
@@ -171,26 +172,29 @@ test('a call of apply that spans an election does not count as a delay of later 
   expect(node.status().lastIndex).toBe(lastIndex + 500)
 })
 
-test.each([3, 4, 6])('a round trip of %d of ten ticks does not limit the writes', async (ticks) => {
-  await using world = new World()
-  world.tickMs = 100
-  for (const id of IDS)
-    await world.start(id, { membership: voters(...IDS), requestTimeoutTicks: 10 })
-  async function slowly<Result>(start: () => Result): Promise<Result> {
-    for (const id of ['b', 'c']) world.at(id).storage.appends.isShut = true
-    const result = start()
-    await world.settle()
-    await world.tick(ticks)
-    for (const id of ['b', 'c']) world.at(id).storage.appends.open()
-    await world.settle()
-    return result
-  }
-  await world.elect('a')
-  const write = (length: number) => () =>
-    Array.from({ length }, () => watchOutcome(world.at('a').node.propose(COMMAND)))
-  for (let round = 0; round < 100; round++) await slowly(write(1))
-  expect(countOf(await slowly(write(500)), 'done')).toBe(500)
-})
+test.each(sample([3, 4, 6], 2))(
+  'a round trip of %d of ten ticks does not limit the writes',
+  async (ticks) => {
+    await using world = new World()
+    world.tickMs = 100
+    for (const id of IDS)
+      await world.start(id, { membership: voters(...IDS), requestTimeoutTicks: 10 })
+    async function slowly<Result>(start: () => Result): Promise<Result> {
+      for (const id of ['b', 'c']) world.at(id).storage.appends.isShut = true
+      const result = start()
+      await world.settle()
+      await world.tick(ticks)
+      for (const id of ['b', 'c']) world.at(id).storage.appends.open()
+      await world.settle()
+      return result
+    }
+    await world.elect('a')
+    const write = (length: number) => () =>
+      Array.from({ length }, () => watchOutcome(world.at('a').node.propose(COMMAND)))
+    for (let round = 0; round < 100; round++) await slowly(write(1))
+    expect(countOf(await slowly(write(500)), 'done')).toBe(500)
+  },
+)
 
 test.each([
   ['a', 12],
@@ -298,7 +302,7 @@ describe('with a state machine that applies five commands per tick', () => {
     expect(statusOf(world, 'a').role).toBe('leader')
   })
 
-  test("the leader's own proposals do not starve forwarded or urgent ones", async () => {
+  longTest("the leader's own proposals do not starve forwarded or urgent ones", async () => {
     await using world = await start(['a'])
     const { b } = await run(world, 2 * TIMEOUT_TICKS, { a: 4 * PER_TICK, b: 1 })
     expect(countOf(b, 'failed')).toBe(0)
@@ -321,7 +325,7 @@ describe('with a state machine that applies five commands per tick', () => {
     expect(countOf((await run(world, 1, { a: 1 })).a, 'done')).toBe(1)
   })
 
-  test('a slow majority sets the pace, and few proposals time out', async () => {
+  longTest('a slow majority sets the pace, and few proposals time out', async () => {
     await using world = await start(['b', 'c'])
     const { a } = await run(world, 6 * TIMEOUT_TICKS, { a: 2 * PER_TICK })
     const codes = a.map((outcome) => (outcome.error() as { code?: string })?.code)
@@ -331,7 +335,7 @@ describe('with a state machine that applies five commands per tick', () => {
     expect(statusOf(world, 'a').isBacklogged).toBe(true)
   })
 
-  test('a follower limits its backlog to what it can soon apply', async () => {
+  longTest('a follower limits its backlog to what it can soon apply', async () => {
     await using world = await start(['c'], { maxMessageBytes: 10_000 })
     await run(world, TIMEOUT_TICKS, { a: 2 * PER_TICK })
     await run(world, TIMEOUT_TICKS, { a: 2 * PER_TICK })

@@ -1,4 +1,5 @@
 import * as fc from 'fast-check'
+import { scaled } from '@coracle/tooling-vitest/long'
 import { describe, expect, test } from 'vitest'
 import type { Message } from '../../src/messages.ts'
 import type { Entry } from '../../src/types.ts'
@@ -135,7 +136,7 @@ describe('§5.6 timing and availability', () => {
           }
         },
       ),
-      { numRuns: 20 },
+      { numRuns: scaled(5, 20) },
     )
   })
 

@@ -1,4 +1,5 @@
 /** Tests `sharedTransport` with real nodes, in virtual time. */
+import { longTest } from '@coracle/tooling-vitest/long'
 import { expect, onTestFinished, test } from 'vitest'
 import {
   bootstrapMembership,
@@ -29,7 +30,7 @@ test('groups with different members keep their commands apart, and change indepe
   expect(a.stopped).toEqual([])
 })
 
-test('the heartbeats of all groups share a message', async () => {
+longTest('the heartbeats of all groups share a message', async () => {
   const { network, startGroup } = createCluster()
   for (let group = 0; group < 20; group++) await startGroup(`${group}`)
   await pass(1_000)
@@ -126,7 +127,7 @@ test('flooding and failing groups cause no failure or election in another group'
   expect(events.filter(({ group }) => group === 'quiet')).toEqual([])
 })
 
-test('large snapshot transfers pause for small ones, and resume', async () => {
+longTest('large snapshot transfers pause for small ones, and resume', async () => {
   const { a, c, events, startGroup } = createCluster({}, throttle)
   const sizes = { 'large 1': 150, 'large 2': 150, small: 1 }
   const options = (bytes: number) => ({ stateMachine: counter(bytes), keepEntries: 0 })
@@ -196,7 +197,7 @@ test('pending proposals are limited for the process, but a quiet group still pro
   expect(await flood()).toBe(accepted)
 })
 
-test('the entries that wait for a slow disk are limited for the process', async () => {
+longTest('the entries that wait for a slow disk are limited for the process', async () => {
   const { a, c, startGroup } = createCluster({ maxQueuedBytes: 1_000_000 })
   const groups = Array.from({ length: 10 }, (_, at) => `${at}`)
   let delayMs = 0
@@ -326,26 +327,29 @@ test('a busy group whose snapshot is replaced while it waits sends the latest on
   expect(events.find(({ type }) => type === 'snapshot-installed')?.group).toBe('busy')
 })
 
-test('a leader copies a database only when it can send it, and then discards the copy', async () => {
-  const { a, c, storages, startGroup } = createCluster({}, throttle)
-  const groups = ['0', '1', '2', '3', '4', '5']
-  const options = () => ({
-    stateMachine: { ...counter(20), syncPoint: null, saveSyncPoint() {} },
-    keepEntries: 0,
-    snapshotEntries: 2,
-  })
-  for (const group of groups) {
-    await startGroup(group, (id) => (id === 'c' ? {} : options()))
-    await c.stop(group)
-    for (let count = 0; count < 4; count++) await a.node(group).propose(COMMAND)
-  }
-  for (const group of groups) await c.start(group)
-  const copies = () =>
-    groups.filter((group) => storages.get(`a ${group}`)!.disk.snapshot?.bytes.length).length
-  let most = 0
-  await until(() => {
-    most = Math.max(most, copies())
-    return most > 0 && groups.every((group) => c.node(group).status().isPaused)
-  })
-  expect([most, copies()]).toEqual([2, 0])
-})
+longTest(
+  'a leader copies a database only when it can send it, and then discards the copy',
+  async () => {
+    const { a, c, storages, startGroup } = createCluster({}, throttle)
+    const groups = ['0', '1', '2', '3', '4', '5']
+    const options = () => ({
+      stateMachine: { ...counter(20), syncPoint: null, saveSyncPoint() {} },
+      keepEntries: 0,
+      snapshotEntries: 2,
+    })
+    for (const group of groups) {
+      await startGroup(group, (id) => (id === 'c' ? {} : options()))
+      await c.stop(group)
+      for (let count = 0; count < 4; count++) await a.node(group).propose(COMMAND)
+    }
+    for (const group of groups) await c.start(group)
+    const copies = () =>
+      groups.filter((group) => storages.get(`a ${group}`)!.disk.snapshot?.bytes.length).length
+    let most = 0
+    await until(() => {
+      most = Math.max(most, copies())
+      return most > 0 && groups.every((group) => c.node(group).status().isPaused)
+    })
+    expect([most, copies()]).toEqual([2, 0])
+  },
+)

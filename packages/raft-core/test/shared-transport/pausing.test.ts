@@ -1,3 +1,4 @@
+import { longTest } from '@coracle/tooling-vitest/long'
 import { expect, test } from 'vitest'
 import { decodePackets, encodePacket, Kind } from '../../src/shared-transport/packets.ts'
 import { type Message, type Transport, wrapTransport } from '../../src/index.ts'
@@ -179,19 +180,22 @@ test.each<[string, object, (message: Message) => Message]>([
   expect([a, b].map(({ node }) => node('room').status().isPaused)).toEqual([undefined, undefined])
 })
 
-test('after a failure, idle groups wake at a limited rate, and a requested one goes first', async () => {
-  const { a, b, network, startGroup } = createCluster()
-  const groups = Array.from({ length: 100 }, (_, at) => `${at}`)
-  for (const group of groups) await startGroup(group)
-  const ledByA = () => groups.filter((group) => b.node(group).status().leader === 'a').length
-  await until(() => groups.every((group) => a.node(group).status().isPaused))
-  network.partition('a')
-  for (const id of ['b', 'c']) network.handlers.get(id)?.onDown?.('a')
-  await b.node('99').propose(COMMAND)
-  expect(ledByA()).toBe(79)
-  await pass(300)
-  expect(ledByA()).toBe(0)
-})
+longTest(
+  'after a failure, idle groups wake at a limited rate, and a requested one goes first',
+  async () => {
+    const { a, b, network, startGroup } = createCluster()
+    const groups = Array.from({ length: 100 }, (_, at) => `${at}`)
+    for (const group of groups) await startGroup(group)
+    const ledByA = () => groups.filter((group) => b.node(group).status().leader === 'a').length
+    await until(() => groups.every((group) => a.node(group).status().isPaused))
+    network.partition('a')
+    for (const id of ['b', 'c']) network.handlers.get(id)?.onDown?.('a')
+    await b.node('99').propose(COMMAND)
+    expect(ledByA()).toBe(79)
+    await pass(300)
+    expect(ledByA()).toBe(0)
+  },
+)
 
 test('a paused leader reports whether each follower is active', async () => {
   const { a, network, isPaused } = await startPaused()

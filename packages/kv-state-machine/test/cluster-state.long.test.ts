@@ -1,0 +1,1 @@
+import './cluster-state.test.ts'

@@ -1,0 +1,1 @@
+import './descending.test.ts'

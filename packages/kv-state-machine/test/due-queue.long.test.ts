@@ -1,0 +1,1 @@
+import './due-queue.test.ts'

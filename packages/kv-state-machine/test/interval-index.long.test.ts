@@ -1,0 +1,1 @@
+import './interval-index.test.ts'

@@ -1,0 +1,1 @@
+import './unloading.test.ts'

@@ -1,0 +1,1 @@
+import './backlog.test.ts'

@@ -1,0 +1,1 @@
+import './figure-3.test.ts'

@@ -1,0 +1,1 @@
+import './priority.test.ts'

@@ -1,0 +1,1 @@
+import './pausing.test.ts'
