@@ -5,6 +5,7 @@ import { HOST, TRANSPORTS } from '@coracle/demo-kit'
 import { sharedLevelStorage } from '@coracle/storage-level'
 import { eventually, freePorts, REAL_TICKS } from '@coracle/tooling-test-support'
 import { captureWarnings } from '@coracle/tooling-test-support/warnings'
+import { longTest } from '@coracle/tooling-vitest/long'
 import { expect, onTestFinished, test } from 'vitest'
 import { forwarder } from '../src/forward.ts'
 import { CATALOG, Rooms } from '../src/rooms.ts'
@@ -67,20 +68,23 @@ async function startCluster(size: number, { hasCatalog = true } = {}) {
   return { peers, hosts, start, stop, send, expectBody, expectStatus, post }
 }
 
-test('a process starts a room that was created while it was down, and restores its quorum', async () => {
-  const { start, stop, post, expectBody } = await startCluster(3)
-  const name = 'café / ☕?'
-  const path = `/rooms/${encodeURIComponent(name)}`
-  await stop(2)
-  await post(0, path, 'héllo')
-  for (const i of [0, 1]) await stop(i)
-  await start(1)
-  await start(2)
-  await expectBody(2, 'GET /rooms', [name])
-  await expectBody(2, `GET ${path}`, {
-    messages: expect.arrayContaining([{ number: 1, text: 'héllo' }]),
-  })
-})
+longTest(
+  'a process starts a room that was created while it was down, and restores its quorum',
+  async () => {
+    const { start, stop, post, expectBody } = await startCluster(3)
+    const name = 'café / ☕?'
+    const path = `/rooms/${encodeURIComponent(name)}`
+    await stop(2)
+    await post(0, path, 'héllo')
+    for (const i of [0, 1]) await stop(i)
+    await start(1)
+    await start(2)
+    await expectBody(2, 'GET /rooms', [name])
+    await expectBody(2, `GET ${path}`, {
+      messages: expect.arrayContaining([{ number: 1, text: 'héllo' }]),
+    })
+  },
+)
 
 test('a deletion affects all processes, and is permanent', async () => {
   const { start, stop, post, expectBody, expectStatus } = await startCluster(3)
@@ -143,7 +147,7 @@ test('the catalog stops at an unknown command', async () => {
   await expect.poll(() => warnings.messages).toEqual([expect.stringContaining('rename-room')])
 })
 
-test('a room keeps its latest 100 messages across a restart', async () => {
+longTest('a room keeps its latest 100 messages across a restart', async () => {
   const { start, stop, send, post } = await startCluster(1)
   await Promise.all(Array.from({ length: 120 }, () => post(0, '/rooms/a', 'text')))
   await stop(0)

@@ -12,6 +12,7 @@ import { join } from 'node:path'
 import type { StateMachine } from '@coracle/raft-core'
 import { stateMachineConformance } from '@coracle/raft-core/conformance'
 import { DatabaseSync } from '@photostructure/sqlite'
+import { longTest } from '@coracle/tooling-vitest/long'
 import { afterAll, describe, expect, test, vi } from 'vitest'
 import { encodeCommand, type Outcome, Sql } from '../src/sql.ts'
 import { BEGIN_COMMAND, existingDatabase, SqliteStateMachine } from '../src/state-machine.ts'
@@ -60,7 +61,7 @@ describe('conformance', () => {
     'UPDATE t SET n = n + 100 RETURNING n',
   ]
   stateMachineConformance({
-    test,
+    test: (name, run) => (name.includes('chunks of any size') ? longTest : test)(name, run),
     create: () => new Machine(),
     commands: statements.map((sql) => encodeCommand({ sql })),
     unknownCommands: [Buffer.from(JSON.stringify({ type: 'batch', sql: 'DELETE FROM t' }))],

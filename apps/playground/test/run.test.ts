@@ -1,6 +1,7 @@
 import { existsSync, readFileSync } from 'node:fs'
 import { runScenario } from '@coracle/simulator'
 import { createRandom } from '@coracle/simulator/world'
+import { sample } from '@coracle/tooling-vitest/long'
 import { describe, expect, test } from 'vitest'
 import { notesOf } from '../src/explain/notes.ts'
 import { RULES } from '../src/explain/rules.ts'
@@ -88,30 +89,33 @@ test('attributes the step-down of an isolated leader to CheckQuorum', () => {
   expect(rulesAt(timeline, at)).toContain(RULES.checkQuorum)
 })
 
-test.each(files)('restores random user actions in the tour "$title" from the URL', ({ name }) => {
-  const random = createRandom(name)
-  let timeline = open(`#story=${name}`)
-  for (let turn = 1; turn <= 150; turn += 1) {
-    const at = timeline.end - (turn % 50 === 0 ? 7 : 0)
-    const frame = timeline.frame(at)
-    const node = random.pick(frame.nodes)
-    const offered = [
-      moves.propose(node, timeline.frames),
-      moves.crashOrRestart(node),
-      moves.campaign(node),
-      moves.changeSides(node, frame),
-      moves.removeMember(node, frame),
-      moves.addMember(frame),
-      moves.heal(frame),
-      ...frame.inFlight.slice(0, 1).map(moves.drop),
-    ].filter((move) => move !== null)
-    timeline = timeline.branch(at, turn % 5 === 0 ? random.pick(offered) : 'advance')
-    expect(rulesAt(timeline, timeline.end)).not.toEqual([])
-  }
-  const replayed = placeOf(addressOf({ timeline, at: 9 }), files)
-  expect(replayed.at).toBe(9)
-  expect(JSON.stringify(replayed.timeline.frames)).toBe(JSON.stringify(timeline.frames))
-})
+test.each(sample(files))(
+  'restores random user actions in the tour "$title" from the URL',
+  ({ name }) => {
+    const random = createRandom(name)
+    let timeline = open(`#story=${name}`)
+    for (let turn = 1; turn <= 150; turn += 1) {
+      const at = timeline.end - (turn % 50 === 0 ? 7 : 0)
+      const frame = timeline.frame(at)
+      const node = random.pick(frame.nodes)
+      const offered = [
+        moves.propose(node, timeline.frames),
+        moves.crashOrRestart(node),
+        moves.campaign(node),
+        moves.changeSides(node, frame),
+        moves.removeMember(node, frame),
+        moves.addMember(frame),
+        moves.heal(frame),
+        ...frame.inFlight.slice(0, 1).map(moves.drop),
+      ].filter((move) => move !== null)
+      timeline = timeline.branch(at, turn % 5 === 0 ? random.pick(offered) : 'advance')
+      expect(rulesAt(timeline, timeline.end)).not.toEqual([])
+    }
+    const replayed = placeOf(addressOf({ timeline, at: 9 }), files)
+    expect(replayed.at).toBe(9)
+    expect(JSON.stringify(replayed.timeline.frames)).toBe(JSON.stringify(timeline.frames))
+  },
+)
 
 test.each([
   ['#story=paxos', 'there is no story paxos'],

@@ -1,7 +1,8 @@
+import { sample } from '@coracle/tooling-vitest/long'
 import { expect, test } from 'vitest'
 import { simulateCore } from '../src/core/simulate.ts'
 
-test.each([2, 5, 10])(
+test.each(sample([2, 5, 10]))(
   'the simulation of the core packages is deterministic (seed %i)',
   async (seed) => {
     const run = () => simulateCore({ seed, traceLines: 100 })

@@ -1,7 +1,8 @@
+import { sample } from '@coracle/tooling-vitest/long'
 import { expect, test } from 'vitest'
 import { simulateGroups } from '../src/groups/simulate.ts'
 
-test.each([1, 2, 3])(
+test.each(sample([1, 2, 3], 1))(
   'groups on the shared adapters survive the faults of seed %i',
   async (seed) => {
     const { violation } = await simulateGroups({ seed, traceLines: 0 })

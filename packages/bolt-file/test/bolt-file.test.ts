@@ -1,6 +1,7 @@
 import { readFile } from 'node:fs/promises'
 import { gunzipSync } from 'node:zlib'
 import * as fc from 'fast-check'
+import { longTest, scaled } from '@coracle/tooling-vitest/long'
 import { describe, expect, test } from 'vitest'
 import { BoltFileError, boltMeter, boltWriter, checkBolt, openBolt } from '../src/index.ts'
 import { hex, readAll, sourceOf, type TestBucket, writeAll } from './memory-file.ts'
@@ -65,7 +66,7 @@ describe('written files', () => {
     },
   )
 
-  test('do not overflow the 16-bit element count with very large pages', async () => {
+  longTest('do not overflow the 16-bit element count with very large pages', async () => {
     const [[, content] = []] = await readAll(writeAll(numbered(70_000, 5), 2 << 20))
     expect(content).toHaveLength(70_000)
   })
@@ -143,7 +144,7 @@ describe('corruption handling', () => {
         )
         if (failure !== null) expect(failure).toBeInstanceOf(BoltFileError)
       }),
-      { numRuns: 300 },
+      { numRuns: scaled(60, 300) },
     )
   })
 

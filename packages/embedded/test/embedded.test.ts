@@ -5,6 +5,7 @@ import { startMember } from '@coracle/cluster'
 import { startServer } from '@coracle/etcd-api'
 import { fileStateFiles } from '@coracle/storage-file'
 import { eventually, freeAddresses, REAL_TICKS, until } from '@coracle/tooling-test-support'
+import { longTest } from '@coracle/tooling-vitest/long'
 import { expect, onTestFinished, test, vi } from 'vitest'
 import manifest from '../package.json' with { type: 'json' }
 import {
@@ -170,28 +171,31 @@ test('startup waits for both the log lock and the store lock', async () => {
   expect(await listKeys(server)).toEqual(['a', 'b'])
 })
 
-test('with waitForMajority disabled, a member serves local reads without a quorum and publishes its address later', async () => {
-  const founders = await freeAddresses(2)
-  const locations = [await newDirectory(), await newDirectory()]
-  const [first, second] = founders.map((address, at): EmbeddedOptions => ({
-    address,
-    founders,
-    ...REAL_TICKS,
-    secret: 's'.repeat(32),
-    location: locations[at]!,
-  })) as [EmbeddedOptions, EmbeddedOptions]
-  const before = await Promise.all([start(first), start(second)])
-  await eventually(() => fill(before[0]))
-  await Promise.all(before.map(({ close }) => close()))
-  const impatient = { ...first, waitForMajority: false, listenClients: ['127.0.0.1:0'] }
-  await (await start(impatient)).close()
-  const { client, addresses } = await start(impatient)
-  expect((await client.get('a', { serializable: true }))?.text).toBe('1')
-  await start(second)
-  await eventually(async () =>
-    expect(JSON.stringify(await client.members.list())).toContain(addresses[0]),
-  )
-})
+longTest(
+  'with waitForMajority disabled, a member serves local reads without a quorum and publishes its address later',
+  async () => {
+    const founders = await freeAddresses(2)
+    const locations = [await newDirectory(), await newDirectory()]
+    const [first, second] = founders.map((address, at): EmbeddedOptions => ({
+      address,
+      founders,
+      ...REAL_TICKS,
+      secret: 's'.repeat(32),
+      location: locations[at]!,
+    })) as [EmbeddedOptions, EmbeddedOptions]
+    const before = await Promise.all([start(first), start(second)])
+    await eventually(() => fill(before[0]))
+    await Promise.all(before.map(({ close }) => close()))
+    const impatient = { ...first, waitForMajority: false, listenClients: ['127.0.0.1:0'] }
+    await (await start(impatient)).close()
+    const { client, addresses } = await start(impatient)
+    expect((await client.get('a', { serializable: true }))?.text).toBe('1')
+    await start(second)
+    await eventually(async () =>
+      expect(JSON.stringify(await client.members.list())).toContain(addresses[0]),
+    )
+  },
+)
 
 test('rejects invalid options and a standalone server data directory', async () => {
   const location = await newDirectory()
@@ -206,7 +210,7 @@ test('rejects invalid options and a standalone server data directory', async () 
   await expect(startEmbedded({ location })).rejects.toThrow('data directory of a server')
 })
 
-test('reports the lowest limits across all members, including stopped members', async () => {
+longTest('reports the lowest limits across all members, including stopped members', async () => {
   const founders = await freeAddresses(2)
   const common = { founders, ...REAL_TICKS, secret: 's'.repeat(32) }
   const locations = [await newDirectory(), await newDirectory()] as const

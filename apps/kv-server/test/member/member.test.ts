@@ -5,6 +5,7 @@ import { mkdtemp, rm } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { freePorts, until } from '@coracle/tooling-test-support'
+import { longTest, sample } from '@coracle/tooling-vitest/long'
 import { afterEach, beforeEach, expect, test } from 'vitest'
 import { type LogLine, startMember } from '../../src/tools/processes/index.ts'
 import { directClient } from '../support/direct-client.ts'
@@ -59,7 +60,7 @@ test('a member can be configured with environment variables only', async () => {
   expect(messages.at(-1)).toBe('stopped')
 })
 
-test('a blocked log output does not block the member', async () => {
+longTest('a blocked log output does not block the member', async () => {
   // Generate about 500 KB of warnings about unknown variables, which is enough to fill the stderr
   // pipe.
   for (let i = 0; i < 1_500; i++) env[`ETCD_${'X'.repeat(300)}${i}`] = '1'
@@ -77,7 +78,7 @@ test('a blocked log output does not block the member', async () => {
   }
 })
 
-test.each(['before startup', 'after startup'])(
+test.each(sample(['before startup', 'after startup'], 1))(
   'a member stops if its parent process exits (%s)',
   async (when) => {
     const member = spawn(process.execPath, [builtProgram('main')], {
@@ -95,7 +96,7 @@ test.each(['before startup', 'after startup'])(
   },
 )
 
-test('logs in console format and filters by level', async () => {
+longTest('logs in console format and filters by level', async () => {
   const member = spawn(
     process.execPath,
     [builtProgram('main'), '--log-format=console', '--log-level=warn'],

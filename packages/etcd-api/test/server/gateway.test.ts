@@ -4,6 +4,7 @@ import { connect } from 'node:net'
 import { PassThrough } from 'node:stream'
 import { METHODS } from '@coracle/etcd-protocol'
 import { eventually } from '@coracle/tooling-test-support'
+import { longTest } from '@coracle/tooling-vitest/long'
 import { afterAll, beforeAll, describe, expect, test } from 'vitest'
 import { type Exchange, HttpDuplexCall } from '../../src/server/gateway/http-call.ts'
 import { messageTooLarge } from '../../src/server/gateway/http-errors.ts'
@@ -316,7 +317,7 @@ describe('no client can crash the server', () => {
     await expect.poll(() => harness.stateMachine.watchCounts().streams).toBe(0)
   })
 
-  test('bounds memory usage for a client that stops reading', async () => {
+  longTest('bounds memory usage for a client that stops reading', async () => {
     await using small = await startHarness({ limits: { maxWatchQueueBytes: 10_000 } })
     const [host = '', port = ''] = small.address.split(':')
     const socket = connect(Number(port), host)

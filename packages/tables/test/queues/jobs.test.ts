@@ -1,5 +1,6 @@
 /** Tests job keys, groups, cancellation, retries and timeouts. */
 import { until } from '@coracle/test-clock'
+import { longTest } from '@coracle/tooling-vitest/long'
 import { expect, test } from 'vitest'
 import { type Job, JobError, queue } from '../../src/index.ts'
 import { range, toCode } from '../support/server.ts'
@@ -140,7 +141,7 @@ test('a job attempt fails if its handler times out', async () => {
   await Promise.all([db.close(), working])
 })
 
-test('enforces concurrencyPerGroup across workers without blocking other jobs', async () => {
+longTest('enforces concurrencyPerGroup across workers without blocking other jobs', async () => {
   const { open, clock } = await startBench()
   const dbs = range(3).map(() => open(TABLES))
   const started: string[] = []

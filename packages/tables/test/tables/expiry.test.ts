@@ -1,4 +1,5 @@
 import { pretendFull } from '@coracle/test-fixtures/tables'
+import { longTest } from '@coracle/tooling-vitest/long'
 import { expect, test } from 'vitest'
 import { table, typed } from '../../src/index.ts'
 import { range, toCode } from '../support/server.ts'
@@ -99,7 +100,7 @@ test("a transaction cannot extend a row's expiry if the row expires before the c
   expect(await db.read(({ sessions }) => sessions.get('a'))).toBeUndefined()
 })
 
-test('another process takes over expired row cleanup after a crash', async () => {
+longTest('another process takes over expired row cleanup after a crash', async () => {
   const bench = await startBench()
   const [first, second] = [bench.open(TABLES), bench.open(TABLES, { delayMs: 10 })]
   for (const batch of range(10))
@@ -129,7 +130,7 @@ test('background deletion of expired rows stops without an error when the client
   expect(bench.reported).toEqual([])
 })
 
-test('deletes expired rows even if the database is full at startup', async () => {
+longTest('deletes expired rows even if the database is full at startup', async () => {
   const bench = await startBench()
   const earlier = await openWithoutSweeper(bench)
   for (const batch of range(4))

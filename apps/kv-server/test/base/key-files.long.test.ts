@@ -1,0 +1,1 @@
+import './key-files.test.ts'

@@ -1,0 +1,1 @@
+import './config-file.test.ts'

@@ -1,0 +1,1 @@
+import './bolt-file.test.ts'

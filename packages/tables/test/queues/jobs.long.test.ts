@@ -1,0 +1,1 @@
+import './jobs.test.ts'
