@@ -37,7 +37,7 @@ export async function startMember<Result>(
     if (cause === null || isRemoval(cause)) return
     const advice = rejectionOf(cause) ? '' : '. Fix the cause, and restart the process'
     const message = `the member has stopped (${String(cause)})${advice}`
-    log({ level: 'error', type: 'failed', message })
+    log({ level: 'error', type: 'failed', message, fields: { code: 'NODE_STOPPED' } })
   }
   member.stopped.then(report, report)
   return {

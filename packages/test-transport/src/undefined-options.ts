@@ -23,7 +23,6 @@ export function testUndefinedOptions(
       ...resolveOptions(required),
       incarnation: expect.any(String),
       trace: expect.any(Function),
-      warn: expect.any(Function),
     })
   })
 

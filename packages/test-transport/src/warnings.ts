@@ -40,6 +40,23 @@ export function testWarnings(startNode: StartNode): void {
     expect(warnings.messages).toEqual([expect.stringMatching(pattern)])
   })
 
+  test('onWarning receives the warnings about options, with their codes', async () => {
+    const received: string[] = []
+    const misspelt: object = {
+      keepAlive: 1,
+      listen: { host: '127.0.0.1', port: 0, hots: '' },
+      mixed: { listen: 'tls', lisen: '' },
+      tls: { ...own, CA: '' },
+      onWarning: (message: string, code: string) => received.push(`${code} ${message}`),
+    }
+    const { transport } = await startNode('a', misspelt)
+    transport.setPeers([{ id: 'b', address: 'nonsense' }])
+    const patterns = ['keepAlive', 'lisen', 'hots', 'CA'].map((name) => `^UNKNOWN_OPTION .*${name}`)
+    expect(received).toEqual(
+      [...patterns, '^TLS_OPTION', '^INVALID_ADDRESS'].map((each) => expect.stringMatching(each)),
+    )
+  })
+
   test('the error for a port that is in use has its code', async () => {
     const { address } = await startNode('a')
     const listen = { host: '127.0.0.1', port: Number(address.split(':')[1]) }

@@ -73,7 +73,8 @@ export interface Resolved extends ResolvedNetworkOptions<TlsMaterial> {
 /** Applies defaults. Throws a TypeError or RangeError that names the invalid option. */
 export function resolveOptions(options: GrpcTransportOptions): Resolved {
   checkObject('options', options)
-  warnUnknownOptions('grpcTransport', options, [...NETWORK_OPTIONS, 'onHttp'])
+  checkOptional(options, { onWarning: 'function' })
+  warnUnknownOptions('grpcTransport', options, [...NETWORK_OPTIONS, 'onHttp'], options.onWarning)
   const shared = resolveNetworkOptions(options)
   checkOptional(options, { onHttp: 'function' })
   const onHttp = options.onHttp ? guardHttpHandler(options.onHttp) : null

@@ -85,11 +85,9 @@ export interface Resolved extends ResolvedNetworkOptions<TlsMaterial> {
 /** Applies defaults. Throws a TypeError or RangeError that names the invalid option. */
 export function resolveOptions(options: TcpTransportOptions): Resolved {
   checkObject('options', options)
-  warnUnknownOptions('tcpTransport', options, [
-    ...NETWORK_OPTIONS,
-    'onHttp',
-    'maxSnapshotBufferBytes',
-  ])
+  checkOptional(options, { onWarning: 'function' })
+  const known = [...NETWORK_OPTIONS, 'onHttp', 'maxSnapshotBufferBytes'] as const
+  warnUnknownOptions('tcpTransport', options, known, options.onWarning)
   const shared = resolveNetworkOptions(options)
   checkOptional(options, { onHttp: 'function' })
   const onHttp = options.onHttp ? guardHttpHandler(options.onHttp) : null

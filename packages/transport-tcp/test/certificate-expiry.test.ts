@@ -72,6 +72,14 @@ test('follows the chain to its root, and ignores the other CAs of a bundle', () 
   expect(onDay(380)).toEqual(about(/CN=root/))
 })
 
+test('ignores a superseded issuer in its own chain, and watches a CA that is only for callers', () => {
+  const { expiry, onDay } = start()
+  const cert = issue('peer', [0, 900], 'ca') + issue('ca', [0, 2], 'old') + issue('ca', [0, 900])
+  expiry.watch([{ cert, ca: issue('old clients', [0, 1]) + issue('clients', [0, 400]) }])
+  expect(onDay(100)).toEqual([])
+  expect(onDay(380)).toEqual(about(/CN=clients/))
+})
+
 test('has no remaining time without a certificate, and stops when it is closed', () => {
   const { expiry, onDay } = start()
   expiry.watch([{}])
@@ -93,7 +101,8 @@ test('a transport checks its certificates when it starts, and after each renewal
   }
   const { transport } = await startNode('a', options)
   expect(warnings.splice(0)).toEqual(about(/^node a .*CN=first/))
-  transport.renewTls(identity('second', late))
+  const second = identity('second', late)
+  transport.renewTls({ ...second, ca: second.cert })
   expect(transport.certificateExpirySeconds?.()).toBeGreaterThan(99 * 86_400)
   transport.renewTls({ whenCalling: identity('third', soon) })
   expect(warnings).toEqual(about(/CN=third/))

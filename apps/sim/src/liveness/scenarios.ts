@@ -93,6 +93,15 @@ export const SCENARIOS: Readonly<Record<string, Scenario>> = {
     inject: slowDownAllDisks,
   },
 
+  'all disks but one are slow': {
+    plan: { ...LIGHT_LOAD, victim: 'follower', roundTripMs: 20 },
+    gracePeriod: 0,
+    inject(deployment) {
+      slowDownAllDisks(deployment)
+      deployment.victim.disk.beforeWrite = null
+    },
+  },
+
   'disk of the leader hangs while the other disks are briefly slow': {
     plan: { ...LIGHT_LOAD, victim: 'leader' },
     gracePeriod: 25,

@@ -81,14 +81,14 @@ export async function dial(
       socket.on('error', reject).once('close', closed)
       session.once('remoteSettings', resolve).on('error', reject).once('close', closed)
       if (settings.allowStartingMember) promptHandshake(session, endpoint)
-      const startTimer = (): void => {
-        const timeOut = fail(`no response within ${connectTimeoutMs} ms`)
-        if (!socket.destroyed) releases.push(after(systemEnvironment, connectTimeoutMs, timeOut))
-      }
-      // A lookup cannot be cancelled, so a timeout would only queue another one behind it.
-      if (hostNameOf(endpoint) === null) startTimer()
-      else socket.once('lookup', startTimer)
-      releases.push(onAbort(signal, fail('the client is closed')))
+      releases.push(
+        after(
+          systemEnvironment,
+          connectTimeoutMs,
+          fail(`no response within ${connectTimeoutMs} ms`),
+        ),
+        onAbort(signal, fail('the client is closed')),
+      )
     })
     signal.throwIfAborted()
     session.setLocalWindowSize(SESSION_WINDOW_BYTES)
@@ -123,21 +123,19 @@ function promptHandshake(session: ClientHttp2Session, { authority }: Endpoint): 
   request.resume().end(EMPTY_MESSAGE)
 }
 
-function openSocket(endpoint: Endpoint, { lookup }: Route, settings: NetworkSettings): Socket {
+function openSocket(
+  { address, isSecure }: Endpoint,
+  { lookup }: Route,
+  settings: NetworkSettings,
+): Socket {
   const autoSelectFamilyAttemptTimeout = Math.max(
     getDefaultAutoSelectFamilyAttemptTimeout(),
     Math.floor(Math.min(ATTEMPT_MS, settings.connectTimeoutMs / 6)),
   )
-  const options = { ...endpoint.address, lookup, autoSelectFamilyAttemptTimeout }
-  if (!endpoint.isSecure) return connectTcp(options)
-  const servername = hostNameOf(endpoint)
-  const name = servername === null ? {} : { servername }
+  const options = { ...address, lookup, autoSelectFamilyAttemptTimeout }
+  if (!isSecure) return connectTcp(options)
+  const name = 'host' in address && isIP(address.host) === 0 ? { servername: address.host } : {}
   return connectTls({ ...name, ...settings.tls(), ...options, ALPNProtocols: ['h2'] })
-}
-
-/** Returns null for an IP address or a Unix socket. */
-function hostNameOf({ address }: Endpoint): string | null {
-  return 'host' in address && isIP(address.host) === 0 ? address.host : null
 }
 
 /** Formats a socket error as one line. A host with several addresses has an error for each. */

@@ -7,6 +7,7 @@ import { Addresses } from './addresses.ts'
 import { dial, reasonOf, type Route } from './dial.ts'
 import type { Endpoint } from './endpoint.ts'
 import { Http2Connection } from './http2-connection.ts'
+import { Lookups } from './lookups.ts'
 import type { NetworkSettings } from './options.ts'
 
 /**
@@ -45,8 +46,9 @@ export class NetworkTransport implements Carrier {
   readonly #connections = new Set<Http2Connection>()
   readonly #closed = new AbortController()
   #current = 0
+  readonly #lookups = new Lookups()
   /** The current endpoint's resolved addresses. */
-  #addresses = new Addresses()
+  #addresses = new Addresses(this.#lookups)
   #dialing: Promise<void> | null = null
   #failure: { readonly error: NotSentError; readonly until: number } | null = null
 
@@ -168,7 +170,7 @@ export class NetworkTransport implements Carrier {
     if (addresses !== this.#addresses) return
     const rest = addresses.without(address)
     if (rest === null) this.#current = (this.#current + 1) % this.#settings.endpoints.length
-    this.#addresses = rest ?? new Addresses()
+    this.#addresses = rest ?? new Addresses(this.#lookups)
   }
 }
 

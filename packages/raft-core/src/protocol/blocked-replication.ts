@@ -54,10 +54,12 @@ export function stepDownIfBlocked(raft: RaftState): boolean {
   return true
 }
 
-/** Whether a running follower receives no entries. The leader stays, if a majority still does. */
+/** Whether a healthy follower receives no entries. The leader stays, if a majority still does. */
 export function hasBlockedFollower(raft: RaftState): boolean {
   const maxSilentTicks = RECONNECT_TIMEOUTS * raft.options.electionTicks
-  return raft.peers.some((peer) => isBlocked(raft, peer) && peer.silentTicks < maxSilentTicks)
+  return raft.peers.some(
+    (peer) => isBlocked(raft, peer) && peer.isHealthy && peer.silentTicks < maxSilentTicks,
+  )
 }
 
 function isBlocked({ options }: RaftState, { losses }: Progress): boolean {

@@ -30,7 +30,7 @@ export interface PendingEffects {
 interface Writing {
   /** Ticks since the write started. */
   ticks: number
-  /** Those ticks in which this node led, and another voter could have taken over (see stalled-leader.ts). */
+  /** Those ticks in which this node led, and an election could have helped (see stalled-leader.ts). */
   replaceableTicks: number
   readonly term: Term
   readonly votedFor: NodeId | null

@@ -85,37 +85,46 @@ export function ticksUntilHealthy({ slowWrites, ticksSinceWrite, options }: Raft
 /**
  * Transfers leadership to the most suitable voter if the leader's disk is stalled. If the
  * transfer has not succeeded after another election timeout, the leader steps down to allow an
- * election. Only the time in which another voter could do better counts, because a shared cause, such
- * as a busy thread pool, would otherwise lead to one election after another.
+ * election. Only the time in which an election could help counts, because a shared cause, such as a
+ * busy thread pool, would otherwise lead to one election after another.
  */
 export function tickStalledDisk(raft: RaftState): void {
-  const { writing } = raft.effects
-  const { electionTicks } = raft.options
+  const { transfer, effects, options } = raft
+  const { writing } = effects
   // A follower reports a slow write only after an election timeout, so the transfer may have started.
-  if (raft.transfer !== null && progressOf(raft, raft.transfer.to)?.isHealthy !== true)
+  if (transfer !== null && !(isReplaceable(raft) && progressOf(raft, transfer.to)?.isHealthy))
     cancelForcedTransfer(raft)
   if (writing === null || !isReplaceable(raft)) return
   writing.replaceableTicks += 1
-  if (writing.replaceableTicks === electionTicks) {
+  if (writing.replaceableTicks === options.electionTicks) {
     raft.trace?.({ type: 'leader-stalled', node: raft.id, term: raft.term, why: 'disk' })
     const successor = rankSuccessors(raft).find((peer) => isKnownHealthy(raft, peer))
     if (raft.transfer === null && successor) startTransfer(raft, successor.id, { isForced: true })
-  } else if (writing.replaceableTicks >= 2 * electionTicks) becomeFollower(raft, raft.term, null)
+  } else if (writing.replaceableTicks >= 2 * options.electionTicks)
+    becomeFollower(raft, raft.term, null)
 }
 
-/** Whether another voter is healthy, or a majority has not replied and could therefore be. */
+/**
+ * A successor needs the votes of a majority, which slow disks do not persist in time. The leader
+ * therefore waits for a healthy majority, unless it does not hear from one. If its write hangs while the
+ * others commit, it cannot apply either, so `tickStalledApply` needs only one healthy voter.
+ */
 function isReplaceable(raft: RaftState): boolean {
-  if (rankSuccessors(raft).some((peer) => isKnownHealthy(raft, peer))) return true
-  const isUnknown = (peer: Progress | null): boolean =>
-    peer !== null && !isRecentlyActive(raft, peer)
-  return quorumValue(membership(raft), (id) => (isUnknown(progressOf(raft, id)) ? 1 : 0)) > 0
+  const isUnknown = (peer: Progress): boolean => !isRecentlyActive(raft, peer)
+  return isMajority(raft, (peer) => isKnownHealthy(raft, peer)) || isMajority(raft, isUnknown)
+}
+
+/** Whether the followers that pass the test are a majority without the leader. */
+function isMajority(raft: RaftState, passes: (peer: Progress) => boolean): boolean {
+  const count = (peer: Progress | null): number => (peer !== null && passes(peer) ? 1 : 0)
+  return quorumValue(membership(raft), (id) => count(progressOf(raft, id))) > 0
 }
 
 function isKnownHealthy(raft: RaftState, peer: Progress): boolean {
   return peer.isHealthy && isRecentlyActive(raft, peer)
 }
 
-/** Whether the node keeps its leadership despite slow writes, because no other voter would do better. */
+/** Whether the node keeps its leadership despite slow writes, because an election would not help. */
 export function isSlowButIrreplaceable(raft: RaftState): boolean {
   if (raft.role !== 'leader' || !(isDiskStalled(raft) || raft.slowWrites > 0)) return false
   return !isOnlyVoter(membership(raft), raft.id) && !isReplaceable(raft)

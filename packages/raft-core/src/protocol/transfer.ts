@@ -43,6 +43,8 @@ export function continueTransfer(raft: RaftState): void {
   const { transfer } = raft
   if (transfer === null || transfer.timeoutNowSent) return
   if (progressOf(raft, transfer.to)?.matchIndex !== raft.log.lastIndex) return
+  // The target needs a majority whose disks work, which a commit proves (see stalled-leader.ts).
+  if (transfer.isForced && raft.commitIndex < raft.log.lastIndex) return
   disableLease(raft)
   raft.transfer = { ...transfer, timeoutNowSent: true }
   send(raft, { type: 'timeout-now', from: raft.id, to: transfer.to, term: raft.term })

@@ -45,7 +45,9 @@ export class CertificateExpiry {
 
   /** Replaces the watched certificates with those of the given TLS options. */
   watch(contexts: readonly { readonly cert?: unknown; readonly ca?: unknown }[]): void {
-    this.#certificates = contexts.flatMap(({ cert, ca }) => withIssuers(parse(cert), parse(ca)))
+    this.#certificates = contexts.flatMap(({ cert, ca }) =>
+      [cert].flat().flatMap((chain) => findNeeded(parse(chain), parse(ca))),
+    )
     const fingerprints = this.#certificates.map((each) => each.fingerprint256)
     this.#reported = new Map(fingerprints.map((each) => [each, this.#reported.get(each)]))
     this.#stopTimer ??= this.#clock.every(CHECK_MS, () => this.#check())
@@ -80,18 +82,22 @@ function describeExpiry(certificate: Certificate, nowMs: number): string | null 
   const noticeMs = Math.min(MAX_NOTICE_MS, NOTICE_SHARE * (endMs - toMs(validFrom)))
   if (nowMs < endMs - noticeMs) return null
   const verb = nowMs > endMs ? 'expired' : 'expires'
-  return `depends on the certificate ${quote(subject)}, which ${verb} on ${validTo}. Open connections keep working, but new ones fail after that time. Renew it`
+  return `depends on the certificate ${quote(subject)}, which ${verb} on ${validTo}. Open connections keep working, but an expired certificate makes new ones fail. Renew it`
 }
 
-/** Adds the chain's own issuers. A bundle may also have unrelated or superseded CAs, which do not matter. */
-function withIssuers(chain: readonly Certificate[], bundle: readonly Certificate[]): Certificate[] {
-  const needed = new Set(chain)
+/**
+ * Returns the first certificate of a chain with its issuers. Unrelated or superseded CAs do not matter,
+ * unless the bundle has no others, as when it is only for verifying clients.
+ */
+function findNeeded(chain: readonly Certificate[], bundle: readonly Certificate[]): Certificate[] {
+  const latestFirst = [...bundle, ...chain].sort((a, b) => endOf(b) - endOf(a))
+  const needed = new Set(chain.slice(0, 1))
   for (const each of needed) {
-    const issuers = bundle.filter((issuer) => each.checkIssued(issuer))
-    const [latest] = issuers.sort((a, b) => endOf(b) - endOf(a))
-    if (latest !== undefined) needed.add(latest)
+    const issuer = latestFirst.find((candidate) => each.checkIssued(candidate))
+    if (issuer !== undefined) needed.add(issuer)
   }
-  return [...needed]
+  const trusted = latestFirst.filter((each) => bundle.includes(each))
+  return [...needed, ...(trusted.some((each) => needed.has(each)) ? [] : trusted.slice(0, 1))]
 }
 
 /** Reads PEM data in any form that Node's TLS options accept. */

@@ -6,8 +6,10 @@
 import { builtinModule } from '../builtin.ts'
 import { type Environment, runAfter, systemEnvironment } from '../environment.ts'
 
-/** A lookup that takes longer is slow, and callers use the previous addresses in the meantime. */
-const SLOW_MS = 500
+/** If a lookup takes longer, callers use the previous addresses in the meantime. */
+const PATIENCE_MS = 500
+/** A lookup that takes longer has probably waited for a name server's timeout. */
+const SLOW_MS = 2_000
 /** A slow name keeps its place in line for this long after a request. It exceeds a reconnect interval. */
 const WAITING_MS = 10_000
 const MAX_NAMES = 1_024
@@ -23,7 +25,8 @@ export type Resolve = (name: string) => Promise<readonly HostAddress[]>
 
 interface Lookup {
   readonly finished: Promise<void>
-  readonly finishedOrSlow: Promise<void>
+  readonly finishedOrOverdue: Promise<void>
+  readonly startedMs: number
 }
 
 interface Host {
@@ -31,7 +34,7 @@ interface Host {
   /** Why there are no addresses. */
   error: unknown
   running: Lookup | null
-  /** Whether the running lookup is slow, or else whether the last one was. */
+  /** Whether the last completed lookup was slow. */
   isSlow: boolean
   requestedMs: number
   finishedMs: number
@@ -54,7 +57,7 @@ export class HostLookups {
   async find(name: string): Promise<readonly HostAddress[]> {
     const host = this.#request(name)
     if (host.running === null && this.#mayStart(host)) host.running = this.#start(name, host)
-    await (host.addresses === null ? host.running?.finished : host.running?.finishedOrSlow)
+    await (host.addresses === null ? host.running?.finished : host.running?.finishedOrOverdue)
     if (host.addresses === null) throw host.error
     return host.addresses
   }
@@ -80,26 +83,25 @@ export class HostLookups {
    */
   #mayStart(host: Host): boolean {
     if (!host.isSlow) return true
-    const goesFirst = (other: Host): boolean =>
-      other.running !== null ||
-      (other.finishedMs < host.finishedMs && host.requestedMs - other.requestedMs < WAITING_MS)
-    return ![...this.#hosts.values()].some((other) => other.isSlow && goesFirst(other))
+    const nowMs = this.#clock.now()
+    const goesFirst = ({ running, isSlow, finishedMs, requestedMs }: Host): boolean =>
+      running === null
+        ? isSlow && finishedMs < host.finishedMs && nowMs - requestedMs < WAITING_MS
+        : isSlow || nowMs - running.startedMs >= SLOW_MS
+    return ![...this.#hosts.values()].some(goesFirst)
   }
 
   #start(name: string, host: Host): Lookup {
-    const finished = this.#update(name, host)
-    const finishedOrSlow = new Promise<void>((resolve, reject) => {
-      const cancel = runAfter(this.#clock, SLOW_MS, () => {
-        host.isSlow = true
-        resolve()
-      })
+    const startedMs = this.#clock.now()
+    const finished = this.#update(name, host, startedMs)
+    const finishedOrOverdue = new Promise<void>((resolve, reject) => {
+      const cancel = runAfter(this.#clock, PATIENCE_MS, resolve)
       finished.finally(cancel).then(resolve, reject)
     })
-    return { finished, finishedOrSlow }
+    return { finished, finishedOrOverdue, startedMs }
   }
 
-  async #update(name: string, host: Host): Promise<void> {
-    const startedMs = this.#clock.now()
+  async #update(name: string, host: Host, startedMs: number): Promise<void> {
     await this.#resolve(name).then(
       (addresses) => (host.addresses = addresses),
       (error: { readonly code?: unknown }) => {
@@ -126,9 +128,10 @@ function unknownHost(): Host {
 }
 
 interface NodeDns {
+  readonly ADDRCONFIG: number
   lookup(
     name: string,
-    options: { readonly all: true },
+    options: { readonly all: true; readonly hints: number },
     done: (error: Error | null, addresses: readonly HostAddress[]) => void,
   ): void
 }
@@ -136,7 +139,13 @@ interface NodeDns {
 const resolveWithSystem: Resolve = (name) =>
   new Promise((resolve, reject) => {
     const dns = builtinModule('node:dns') as NodeDns
-    dns.lookup(name, { all: true }, (error, found) => (error ? reject(error) : resolve(found)))
+    const { platform } = builtinModule('node:process') as { readonly platform: string }
+    // Like `net.connect`, skip a family that the machine lacks, because some name servers ignore those
+    // queries. That would also hide the loopback address of the family.
+    const hints = platform === 'win32' || name.endsWith('localhost') ? 0 : dns.ADDRCONFIG
+    dns.lookup(name, { all: true, hints }, (error, found) =>
+      error ? reject(error) : resolve(found),
+    )
   })
 
 let processLookups: HostLookups | undefined

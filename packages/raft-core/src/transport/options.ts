@@ -4,7 +4,7 @@ import { checkObject, checkOptional, checkString } from '../checks.ts'
 import { systemEnvironment } from '../environment.ts'
 import type { TransportEvent } from '../trace.ts'
 import type { NodeId } from '../types.ts'
-import { type OnWarning, type Warn, warnUnknownOptions } from '../warnings.ts'
+import { emitWarning, type OnWarning, type Warn, warnUnknownOptions } from '../warnings.ts'
 import { ConnectionWarnings } from './connection-warnings.ts'
 import { type Listening, type ListeningPlace, placesToListen } from './places.ts'
 
@@ -71,8 +71,12 @@ export interface ResolvedNetworkOptions<Tls extends object> extends Required<
   /** The current TLS options, or null if TLS is disabled. Updated by `renewTls`. */
   tls: Tls | null
   readonly mixed: { readonly listen: 'plain' | 'tls' } | null
-  /** @internal */
-  readonly warn?: Warn
+  /**
+   * Undefined without `onWarning`.
+   *
+   * @internal
+   */
+  readonly warn?: Warn | undefined
   /** @internal */
   readonly warnings?: Pick<ConnectionWarnings, keyof ConnectionWarnings>
 }
@@ -118,13 +122,13 @@ export function resolveNetworkOptions<Tls extends object>(
   // Validate `mixed.listen`, because a typo would otherwise silently disable TLS on the listener.
   if (mixed !== null && mixed.listen !== 'plain' && mixed.listen !== 'tls')
     throw new TypeError("mixed must be { listen: 'plain' } or { listen: 'tls' }")
-  if (mixed !== null) warnUnknownOptions('mixed', mixed, ['listen'])
-  const listen = placesToListen(options.listen, { tls, mixed })
+  const warn = options.onWarning && warnThrough(options.onWarning)
+  if (mixed !== null) warnUnknownOptions('mixed', mixed, ['listen'], warn)
+  const listen = placesToListen(options.listen, { tls, mixed }, warn)
   const numbers = resolveNumbers(options, NUMBERS)
   if (numbers.maxReconnectMs < numbers.minReconnectMs)
     throw new RangeError('maxReconnectMs must not be less than minReconnectMs')
-  const warn = warnThrough(options.onWarning)
-  const warnings = new ConnectionWarnings(id, systemEnvironment(), warn)
+  const warnings = new ConnectionWarnings(id, systemEnvironment(), warn ?? emitWarning)
   return { id, cluster, listen, tls, mixed, trace, warn, warnings, ...numbers }
 }
 

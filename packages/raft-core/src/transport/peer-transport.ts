@@ -148,7 +148,7 @@ class PeerTransport<Tls extends PeerTls> implements NetworkTransport<Tls> {
     this.#options = options
     this.#wire = wire
     this.#warn = options.warn ?? emitWarning
-    checkTlsTypes(options.tls ?? {})
+    checkTlsTypes(options.tls ?? {}, options.warn)
     const mistake = findTlsMistake(options)
     if (mistake !== null) this.#warn(mistake, 'TLS_OPTION')
     const isConnected = (peer: NodeId): boolean =>
@@ -208,7 +208,7 @@ class PeerTransport<Tls extends PeerTls> implements NetworkTransport<Tls> {
     if (this.#options.tls === null)
       throw new TypeError('cannot renew the certificate of a transport without TLS')
     checkObject('tls', renewal)
-    checkRenewal(renewal)
+    checkRenewal(renewal, this.#options.warn)
     const tls = mergeTls(this.#options.tls, renewal)
     // Validate first, so that an invalid certificate has no effect.
     this.#wire.checkTls(tls)

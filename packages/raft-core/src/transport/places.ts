@@ -3,6 +3,7 @@ import {
   checkOptional,
   copyOptions,
   omitUndefined,
+  type Warn,
   warnUnknownOptions,
   wrongType,
 } from '../checks.ts'
@@ -39,9 +40,10 @@ export interface Security {
 export function placesToListen(
   listen: Listening | readonly Listening[],
   security: Security,
+  warn?: Warn,
 ): readonly ListeningPlace[] {
   const given = [listen].flat()
-  for (const place of given) checkPlace(place)
+  for (const place of given) checkPlace(place, warn)
   const places = given.map((place) => ({
     ...omitUndefined(copyOptions(place, LISTEN_OPTIONS)),
     secure: isSecure(place, security),
@@ -54,12 +56,12 @@ export function placesToListen(
  * Validates a listen endpoint. As in Node.js, the port may be a string, because ports often come
  * from environment variables.
  */
-function checkPlace(place: Listening): void {
+function checkPlace(place: Listening, warn: Warn | undefined): void {
   const { host, port, path } = Object(place) as Record<string, unknown>
   if (typeof path !== 'string' && typeof port !== 'number' && typeof port !== 'string')
     throw wrongType('listen', '{ host, port } or { path }', place)
   checkOptional({ host, secure: place.secure }, { host: 'string', secure: 'boolean' })
-  warnUnknownOptions('listen', place as Record<string, unknown>, LISTEN_OPTIONS)
+  warnUnknownOptions('listen', place as Record<string, unknown>, LISTEN_OPTIONS, warn)
 }
 
 /**

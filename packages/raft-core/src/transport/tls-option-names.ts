@@ -1,5 +1,5 @@
 import { copyOptions } from '../checks.ts'
-import { warnUnknownOptions } from '../warnings.ts'
+import { type Warn, warnUnknownOptions } from '../warnings.ts'
 
 /** The options of Node's secure contexts, TLS servers and TLS sockets. */
 const NODE_OPTIONS = `
@@ -31,7 +31,8 @@ export function warnUnknownTlsOptions(
   name: string,
   tls: object,
   own: readonly string[] = [],
+  warn?: Warn,
 ): void {
   const known = [...own, ...NODE_OPTIONS]
-  warnUnknownOptions(name, tls as Record<string, unknown>, known)
+  warnUnknownOptions(name, tls as Record<string, unknown>, known, warn)
 }

@@ -1,6 +1,6 @@
 /** Rules for the TLS options that the network transports share. */
 import { checkOptional, omitUndefined } from '../checks.ts'
-import { emitWarning } from '../warnings.ts'
+import { emitWarning, type Warn } from '../warnings.ts'
 import { guardIdentityCheck } from './callbacks.ts'
 import { type Certificate, checkHostIdentity } from './host-identity.ts'
 import type { Security } from './places.ts'
@@ -38,23 +38,24 @@ const OWN_OPTIONS = ['checkCaller', 'explain', 'verifyCallerHost', 'whenCalling'
 const PEM_OPTIONS = ['key', 'cert', 'ca'] as const
 
 /** Throws a TypeError that names the invalid option, and warns about misspelled options. */
-export function checkTlsTypes(tls: PeerTls): void {
+export function checkTlsTypes(tls: PeerTls, warn?: Warn): void {
   checkOptional(tls, { checkCaller: 'function', explain: 'function', verifyCallerHost: 'boolean' })
   if (tls.verifyCallerHost === true && tls.requestCert === false)
     throw new RangeError('verifyCallerHost needs a certificate: remove requestCert: false')
-  warnUnknownTlsOptions('tls', tls, OWN_OPTIONS)
-  warnUnknownTlsOptions('tls.whenCalling', tls.whenCalling ?? {})
+  warnUnknownTlsOptions('tls', tls, OWN_OPTIONS, warn)
+  warnUnknownTlsOptions('tls.whenCalling', tls.whenCalling ?? {}, [], warn)
+  const report = warn ?? emitWarning
   for (const name of PEM_OPTIONS)
     if ([tls[name]].flat().some(isNotPem))
-      emitWarning(
+      report(
         `tls.${name} is not in PEM format: pass the contents of the file, not its path`,
         'TLS_OPTION',
       )
 }
 
 /** Throws a TypeError if a renewal would replace a working key, certificate or CA with nothing. */
-export function checkRenewal(renewal: PeerTls): void {
-  checkTlsTypes(renewal)
+export function checkRenewal(renewal: PeerTls, warn?: Warn): void {
+  checkTlsTypes(renewal, warn)
   for (const name of PEM_OPTIONS)
     if (!renewal.pfx && (renewal[name] === '' || isNotPem(renewal[name])))
       throw new TypeError(`tls.${name} is not in PEM format, so the TLS options were not changed`)

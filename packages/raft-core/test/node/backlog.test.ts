@@ -344,15 +344,18 @@ describe('with a state machine that applies five commands per tick', () => {
     expect(world.at('c').machine.state).toHaveLength(world.at('a').machine.state.length)
   })
 
-  test('a backlog that lasts for a minute causes one warning, and is in the metrics', async () => {
-    await using world = await start(['a'])
-    const { node, warnings } = world.at('a')
-    const isBacklogged = () => seriesOf(node)['backlogged']
-    await run(world, 500, { a: PER_TICK + 2 })
-    expect([warnings, isBacklogged()]).toEqual([[], 1])
-    await run(world, 300, { a: PER_TICK + 2 })
-    await run(world, 3 * TIMEOUT_TICKS, {})
-    expect(warnings).toEqual([expect.stringContaining('has held back commands for a minute')])
-    expect(isBacklogged()).toBe(0)
-  })
+  longTest(
+    'a backlog that lasts for a minute causes one warning, and is in the metrics',
+    async () => {
+      await using world = await start(['a'])
+      const { node, warnings } = world.at('a')
+      const isBacklogged = () => seriesOf(node)['backlogged']
+      await run(world, 500, { a: PER_TICK + 2 })
+      expect([warnings, isBacklogged()]).toEqual([[], 1])
+      await run(world, 300, { a: PER_TICK + 2 })
+      await run(world, 3 * TIMEOUT_TICKS, {})
+      expect(warnings).toEqual([expect.stringContaining('has held back commands for a minute')])
+      expect(isBacklogged()).toBe(0)
+    },
+  )
 })

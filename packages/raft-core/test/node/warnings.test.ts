@@ -81,15 +81,17 @@ test.each([
 test('a leader whose followers are as slow as itself stays, and warns once', async () => {
   await using world = await World.of(['a', 'b', 'c'], SLOW_TICKS)
   const gates = ['a', 'b', 'c'].map((id) => world.at(id).storage.appends)
-  for (let round = 0; round < 4; round++) {
-    for (const gate of gates) gate.isShut = true
+  for (const isSlow of [true, true, false, true, true]) {
+    for (const gate of gates) gate.isShut = isSlow
     await write(world)
     await world.tick(15)
     for (const gate of gates) gate.open()
     await world.tick(2)
   }
   expect(world.at('a').node.status().role).toBe('leader')
-  expect(world.at('a').warnings).toEqual(once(/no other voter is healthy.*disks.*thread pool/))
+  expect(world.at('a').warnings).toEqual(
+    once(/too few other voters are healthy.*disks.*thread pool/),
+  )
   expect(world.at('b').warnings).toEqual([])
 })
 
@@ -106,6 +108,18 @@ test.each([
     await world.tick()
   }
   expect(world.at('a').warnings).toEqual(expected)
+})
+
+test('a follower with a hung disk is not blamed on the network', async () => {
+  await using world = await World.of(['a', 'b', 'c'], { tickMs: 400 })
+  world.at('c').storage.appends.isShut = true
+  await write(world)
+  for (let tick = 0; tick < 150; tick++) {
+    world.receiver('a').onUnreachable('c')
+    await world.tick()
+  }
+  world.at('c').storage.appends.open()
+  expect(world.at('a').warnings).toEqual([])
 })
 
 test('a long time without a leader is reported once', async () => {

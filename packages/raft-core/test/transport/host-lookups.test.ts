@@ -130,10 +130,19 @@ describe('names whose lookups hang', () => {
     expect(running()).toEqual(['a', 'b', 'c'])
   })
 
+  test('do not delay a name whose lookup took a second', async () => {
+    const { request, running, respond } = await startWithSlowNames()
+    request('new')
+    await pass(1_000)
+    await respond(at('new'))
+    for (const name of ['a', 'new']) request(name)
+    expect(running()).toEqual(['a', 'new'])
+  })
+
   test('count as slow before their first lookup ends', async () => {
     const { request, running } = await startWithSlowNames()
     request('new')
-    await pass(500)
+    await pass(2_000)
     request('a')
     expect(running()).toEqual(['new'])
   })
@@ -164,6 +173,20 @@ describe('the options of a socket', () => {
     [1_800, 600],
   ])('with a timeout of %i ms allow %i ms for each address', (timeoutMs, expected) => {
     expect(peerSocketOptions(timeoutMs).autoSelectFamilyAttemptTimeout).toBe(expected)
+  })
+
+  test.each([
+    ['a.test', true],
+    ['a.localhost', false],
+  ])('for %s query only the families that the machine has: %s', async (name, isLimited) => {
+    const dns = builtinModule('node:dns') as { ADDRCONFIG: number; lookup(): void }
+    const { platform } = builtinModule('node:process') as { platform: string }
+    using lookup = vi.spyOn(dns, 'lookup')
+    lookup.mockImplementation(((_name: string, _options: object, done: Function) =>
+      done(null, at('any'))) as never)
+    await new Promise((resolve) => peerSocketOptions(5_000).lookup(name, {}, resolve))
+    const hints = isLimited && platform !== 'win32' ? dns.ADDRCONFIG : 0
+    expect(lookup).toHaveBeenCalledWith(name, { all: true, hints }, expect.anything())
   })
 
   test('supply all addresses, or the first if family selection is disabled', async () => {

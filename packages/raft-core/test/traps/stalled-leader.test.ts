@@ -44,8 +44,11 @@ describe('a leader with a stalled disk (etcd#15247)', () => {
   test('transfers leadership to the most up-to-date voter after an election timeout', () => {
     const a = stalled()
     a.receive(accepted({ from: 'c', term: 2, index: 3 }))
-    for (let i = 0; i < 9; i++) expect(tick(a).map(({ type }) => type)).not.toContain('timeout-now')
-    expect(only(a.tick(), 'timeout-now')).toMatchObject([{ to: 'c' }])
+    for (let i = 0; i < 10; i++)
+      expect(tick(a).map(({ type }) => type)).not.toContain('timeout-now')
+    // The successor needs b's vote, so the leader waits for proof that b's disk works.
+    const sent = a.receive(accepted({ from: 'b', term: 2, index: 3 }))
+    expect(only(sent, 'timeout-now')).toMatchObject([{ to: 'c' }])
     expect(a.propose('y').why).toBe('leadership is being handed over')
     expect(stalls(a)).toEqual(['disk'])
   })
@@ -87,7 +90,7 @@ describe('a leader with a stalled disk (etcd#15247)', () => {
 
   test('disk recovery does not cancel a leadership transfer once TimeoutNow is sent', () => {
     const a = stalled()
-    a.receive(accepted({ from: 'c', term: 2, index: 3 }))
+    for (const from of ['b', 'c']) a.receive(accepted({ from, term: 2, index: 3 }))
     for (let i = 0; i < 10; i++) tick(a)
     a.slowDisk = false
     a.persist()
@@ -152,20 +155,40 @@ describe('a leader with a stalled disk (etcd#15247)', () => {
       expect(a.propose('y').why).toBe(null)
     })
 
-    test('transfers leadership to the first one that has recovered, and then steps down', () => {
+    test('transfers leadership once a majority has recovered, and then steps down', () => {
       const a = replicated()
       run(a, 100, { b: 0, c: 0 })
-      expect(run(a, 9, { b: 0, c: 1 })).toEqual([])
-      expect(run(a, 10, { b: 0, c: 1 })).toEqual(['c'])
+      expect(run(a, 9, { b: 1, c: 1 })).toEqual([])
+      expect(run(a, 10, { b: 1, c: 1 })).toEqual(['b'])
       expect(a.raft.role).toBe('leader')
-      run(a, 1, { b: 0, c: 1 })
+      run(a, 1, { b: 1, c: 1 })
       expect(a.raft.role).toBe('follower')
+    })
+
+    test('transfers leadership to the only healthy one after its own write has hung', () => {
+      const a = replicated()
+      expect(run(a, 45, { b: 0, c: 1 })).toEqual([])
+      expect(run(a, 10, { b: 0, c: 1 })).toEqual(['c'])
     })
 
     test('is replaced even if a follower is healthy only from time to time', () => {
       const a = replicated()
-      for (let round = 0; round < 20; round++) for (const c of [0, 1]) run(a, 1, { b: 0, c })
+      for (let round = 0; round < 20; round++) for (const c of [0, 1]) run(a, 1, { b: 1, c })
       expect(a.raft.role).toBe('follower')
+    })
+
+    test.each([
+      ['the rest of the majority', { b: 1, c: 0, d: 0, e: 1 }],
+      ['its target', { b: 0, c: 1, d: 1, e: 1 }],
+    ])('cancels its transfer if %s turns out to be slow', (_, priorities) => {
+      const a = server({ members: voters('a', 'b', 'c', 'd', 'e') })
+      a.lead()
+      a.slowDisk = true
+      a.propose('x')
+      run(a, 10, { b: 1, c: 1, d: 1, e: 1 })
+      expect(a.raft.transferring).toBe(true)
+      run(a, 1, priorities)
+      expect(a.raft.transferring).toBe(false)
     })
 
     test('cancels its transfer, even if a delayed acknowledgement looks healthy', () => {

@@ -17,7 +17,7 @@ const STALLS = {
     code: 'SLOW_WRITES',
     limitMs: 5_000,
     message:
-      "needs more than an election timeout to write to its storage, and remains the leader because no other voter is healthy. Check the disks, and whether other work fills libuv's thread pool (UV_THREADPOOL_SIZE)",
+      "needs more than an election timeout to write to its storage, and remains the leader because too few other voters are healthy. Check the disks, and whether other work fills libuv's thread pool (UV_THREADPOOL_SIZE)",
   },
   apply: {
     code: 'APPLY_STALLED',
@@ -65,6 +65,7 @@ export class ProgressWarnings {
   readonly #parts: Parts
   #stall: Stall | null = null
   #stalledMs = 0
+  #slowWritesReportedMs = -Infinity
   #cancelTimer: (() => void) | null = null
 
   constructor(parts: Parts) {
@@ -80,8 +81,14 @@ export class ProgressWarnings {
     const isIdle = stall === 'writes' && stateOf(this.#parts.raft).effects.writing === null
     this.#stalledMs = beforeMs + (isIdle ? 0 : elapsedMs)
     const { code, limitMs, message } = STALLS[stall]
-    if (beforeMs < limitMs && this.#stalledMs >= limitMs)
-      this.#parts.report(`node ${this.#parts.raft.id} ${message}`, code)
+    if (beforeMs >= limitMs || this.#stalledMs < limitMs) return
+    if (stall === 'writes') {
+      // A single fast write ends this stall, although its cause may remain.
+      const nowMs = this.#parts.environment.now()
+      if (nowMs - this.#slowWritesReportedMs < OUTAGE_MS) return
+      this.#slowWritesReportedMs = nowMs
+    }
+    this.#parts.report(`node ${this.#parts.raft.id} ${message}`, code)
   }
 
   /** The node of a group stops ticking while it is blocked, so a timer takes over. */
