@@ -16,6 +16,7 @@ test.for([{}, { address: 'a:1', founders: ['a:1'] }])(
     expect(resolveSettings(withUndefined(options))).toStrictEqual({
       ...resolveSettings(options),
       environment: expect.anything(),
+      warnings: expect.anything(),
       log: expect.any(Function),
     })
   },

@@ -51,7 +51,7 @@ export function testWarnings(startNode: StartNode): void {
     }
     const { transport } = await startNode('a', misspelt)
     transport.setPeers([{ id: 'b', address: 'nonsense' }])
-    const patterns = ['keepAlive', 'lisen', 'hots', 'CA'].map((name) => `^UNKNOWN_OPTION .*${name}`)
+    const patterns = ['lisen', 'hots', 'keepAlive', 'CA'].map((name) => `^UNKNOWN_OPTION .*${name}`)
     expect(received).toEqual(
       [...patterns, '^TLS_OPTION', '^INVALID_ADDRESS'].map((each) => expect.stringMatching(each)),
     )

@@ -73,9 +73,8 @@ export interface Resolved extends ResolvedNetworkOptions<TlsMaterial> {
 /** Applies defaults. Throws a TypeError or RangeError that names the invalid option. */
 export function resolveOptions(options: GrpcTransportOptions): Resolved {
   checkObject('options', options)
-  checkOptional(options, { onWarning: 'function' })
-  warnUnknownOptions('grpcTransport', options, [...NETWORK_OPTIONS, 'onHttp'], options.onWarning)
   const shared = resolveNetworkOptions(options)
+  warnUnknownOptions('grpcTransport', options, [...NETWORK_OPTIONS, 'onHttp'], shared.warn)
   checkOptional(options, { onHttp: 'function' })
   const onHttp = options.onHttp ? guardHttpHandler(options.onHttp) : null
   return { ...shared, onHttp, incarnation: crypto.randomUUID() }

@@ -85,10 +85,9 @@ export interface Resolved extends ResolvedNetworkOptions<TlsMaterial> {
 /** Applies defaults. Throws a TypeError or RangeError that names the invalid option. */
 export function resolveOptions(options: TcpTransportOptions): Resolved {
   checkObject('options', options)
-  checkOptional(options, { onWarning: 'function' })
-  const known = [...NETWORK_OPTIONS, 'onHttp', 'maxSnapshotBufferBytes'] as const
-  warnUnknownOptions('tcpTransport', options, known, options.onWarning)
   const shared = resolveNetworkOptions(options)
+  const known = [...NETWORK_OPTIONS, 'onHttp', 'maxSnapshotBufferBytes'] as const
+  warnUnknownOptions('tcpTransport', options, known, shared.warn)
   checkOptional(options, { onHttp: 'function' })
   const onHttp = options.onHttp ? guardHttpHandler(options.onHttp) : null
   const numbers = resolveNumbers(options, OWN_NUMBERS)

@@ -54,7 +54,7 @@ import { advanceClock, noteWriteDone } from './stalled-leader.ts'
 import { createState, membership, progressOf, type RaftInit, type RaftState } from './state.ts'
 import { type ProtocolMessage, step } from './step.ts'
 import { tick } from './tick.ts'
-import { rankSuccessors, startTransfer } from './transfer.ts'
+import { continueTransfer, rankSuccessors, startTransfer } from './transfer.ts'
 
 export type { Effects, FetchWork, ReadOutcome } from './effects.ts'
 export type { MembershipOutcome } from './membership-change.ts'
@@ -309,6 +309,7 @@ export class Raft {
     const written = finishWrite(raft)
     raft.log.evict(raft.commitIndex, raft.options.maxWindowBytes, raft.appliedIndex)
     if (raft.role === 'leader') advanceCommitIndex(raft)
+    continueTransfer(raft)
     const isOwnVote = written.term === raft.term && written.votedFor === raft.id
     if (raft.role === 'candidate' && isOwnVote) countOwnVote(raft)
   }

@@ -82,6 +82,9 @@ export function ticksUntilHealthy({ slowWrites, ticksSinceWrite, options }: Raft
   return slowWrites > 0 ? SLOW_WRITE_TIMEOUTS * options.electionTicks - ticksSinceWrite : Infinity
 }
 
+/** A write that takes this many election timeouts counts as hung, and no longer as slow. */
+const HUNG_WRITE_TIMEOUTS = 10
+
 /**
  * Transfers leadership to the most suitable voter if the leader's disk is stalled. If the
  * transfer has not succeeded after another election timeout, the leader steps down to allow an
@@ -106,12 +109,15 @@ export function tickStalledDisk(raft: RaftState): void {
 
 /**
  * A successor needs the votes of a majority, which slow disks do not persist in time. The leader
- * therefore waits for a healthy majority, unless it does not hear from one. If its write hangs while the
- * others commit, it cannot apply either, so `tickStalledApply` needs only one healthy voter.
+ * therefore waits for a healthy majority. A silent follower may be healthy too, but is more often down,
+ * so it counts only if a majority is silent or the write has hung.
  */
 function isReplaceable(raft: RaftState): boolean {
-  const isUnknown = (peer: Progress): boolean => !isRecentlyActive(raft, peer)
-  return isMajority(raft, (peer) => isKnownHealthy(raft, peer)) || isMajority(raft, isUnknown)
+  const isSilent = (peer: Progress): boolean => !isRecentlyActive(raft, peer)
+  const writeTicks = raft.effects.writing?.ticks ?? 0
+  if (writeTicks >= HUNG_WRITE_TIMEOUTS * raft.options.electionTicks)
+    return isMajority(raft, (peer) => peer.isHealthy || isSilent(peer))
+  return isMajority(raft, (peer) => isKnownHealthy(raft, peer)) || isMajority(raft, isSilent)
 }
 
 /** Whether the followers that pass the test are a majority without the leader. */

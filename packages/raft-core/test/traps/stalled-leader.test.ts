@@ -97,6 +97,16 @@ describe('a leader with a stalled disk (etcd#15247)', () => {
     expect(a.raft.transferring).toBe(true)
   })
 
+  test('sends TimeoutNow when its own second slow write completes the commit', () => {
+    const a = stalled()
+    for (let i = 0; i < 12; i++) tick(a)
+    a.persist()
+    a.propose('y')
+    a.receive(accepted({ from: 'b', term: 2, index: 4 }))
+    for (let i = 0; i < 12; i++) tick(a)
+    expect(only(a.persist(), 'timeout-now')).toMatchObject([{ to: 'b' }])
+  })
+
   test('a leadership transfer caused by a slow disk expires after three election timeouts', () => {
     const a = stalled()
     for (let i = 0; i < 12; i++) tick(a)
@@ -151,7 +161,7 @@ describe('a leader with a stalled disk (etcd#15247)', () => {
     ])('remains leader and accepts proposals (%s)', (_, priorities) => {
       const a = replicated()
       run(a, 1, { b: 0, c: 0 })
-      expect(run(a, 100, priorities)).toEqual([])
+      expect(run(a, 150, priorities)).toEqual([])
       expect(a.propose('y').why).toBe(null)
     })
 
@@ -169,6 +179,15 @@ describe('a leader with a stalled disk (etcd#15247)', () => {
       const a = replicated()
       expect(run(a, 45, { b: 0, c: 1 })).toEqual([])
       expect(run(a, 10, { b: 0, c: 1 })).toEqual(['c'])
+    })
+
+    test('steps down after its write has hung, if one is healthy and it cannot reach the other', () => {
+      const a = stalled()
+      run(a, 25, { b: 1, c: 0 })
+      run(a, 93, { b: 1 })
+      expect(a.raft.role).toBe('leader')
+      run(a, 1, { b: 1 })
+      expect(a.raft.role).toBe('follower')
     })
 
     test('is replaced even if a follower is healthy only from time to time', () => {

@@ -154,6 +154,7 @@ describe('certificate validation errors', () => {
         expect.stringMatching(
           /^connections will fail with .*server\.pem: .* expired at 2026-02-03T04:05:06/,
         ),
+        expect.objectContaining({ code: 'CERTIFICATE_EXPIRING' }),
       ])
     }
     const purposes = ['serverAuth', 'clientAuth'] as const
