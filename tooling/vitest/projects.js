@@ -7,6 +7,7 @@
  */
 import { existsSync, readdirSync, readFileSync } from 'node:fs'
 import { basename, dirname, join, sep } from 'node:path'
+import { constantExports } from './constant-exports.js'
 import { ROOT, workspacePackages } from './workspace.js'
 
 /** Resolve packages to their sources so that stack traces point to the original code. */
@@ -44,10 +45,9 @@ export function testProjects(mode) {
     const exclude = [...files.filter((file) => !inTier(file)), ...apart]
     const include = tests.map((directory) => `${directory}/**/*.test.ts`)
     const isolated = project({ dir, name: `${name} (isolated)`, include: apart })
-    return {
-      ...project({ dir, name, isolate: false, include, exclude }),
-      plugins: [exportsInCacheKey(), ...(apart.length === 0 ? [] : [alongWith(isolated)])],
-    }
+    const shared = project({ dir, name, isolate: false, include, exclude })
+    shared.plugins.push(exportsInCacheKey(), ...(apart.length === 0 ? [] : [alongWith(isolated)]))
+    return shared
   })
 }
 
@@ -116,6 +116,7 @@ function project(test) {
   return {
     // A common root lets projects share the transform cache.
     root: ROOT,
+    plugins: [constantExports()],
     resolve: { conditions },
     ssr: { resolve: { conditions, externalConditions: conditions } },
     test: {
