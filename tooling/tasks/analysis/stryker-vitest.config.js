@@ -23,7 +23,7 @@ class FailFastSequencer extends BaseSequencer {
 
 async function configureVitest(context) {
   // These add projects, which need the same changes.
-  for (const plugin of project.plugins) await Promise.resolve(plugin.configureVitest(context))
+  for (const plugin of project.plugins) await Promise.resolve(plugin.configureVitest?.(context))
   for (const { config } of context.vitest.projects) {
     // Stryker selects worker threads, but the tests are written for processes.
     config.pool = 'forks'
