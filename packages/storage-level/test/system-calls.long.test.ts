@@ -13,11 +13,6 @@ const run = promisify(execFile)
 const cwd = join(import.meta.dirname, 'system-calls')
 const canInject = process.platform === 'linux' && spawnSync('cc', ['--version']).status === 0
 
-/** Further combinations of the same faults, which `.ci/nightly` adds. */
-function nightly(...scenarios: Scenario[]): Scenario[] {
-  return process.env['CORACLE_ALL_SCENARIOS'] ? scenarios : []
-}
-
 describe.skipIf(!canInject)('no acknowledged write is lost', { timeout: 300_000 }, () => {
   let root = ''
   beforeAll(async () => {
@@ -50,21 +45,18 @@ describe.skipIf(!canInject)('no acknowledged write is lost', { timeout: 300_000 
     { fault: 'crash', logs: 2, lacksLinks: true },
     { fault: 'crash', logs: 2, rollsBack: true },
     { fault: 'crash', logs: 2, hasUnreadableLog: true },
-    ...nightly(
-      { fault: 'error', logs: 0 },
-      { fault: 'error', logs: 1, isShared: true },
-      { fault: 'crash', logs: 1, hasUnreadableLog: true, rollsBack: true },
-    ),
+    { fault: 'error', logs: 0 },
+    { fault: 'error', logs: 1, isShared: true },
+    { fault: 'crash', logs: 1, hasUnreadableLog: true, rollsBack: true },
   ])('by LevelDB with %j', async (scenario) => {
     expect(await countSteps(scenario)).toBeGreaterThan(30)
   })
 
-  test
-    .skipIf(!hasRocksDb)
-    .each<Scenario>([
-      { fault: 'crash', logs: 1, isShared: true },
-      ...nightly({ fault: 'crash', logs: 0 }, { fault: 'error', logs: 1 }),
-    ])('by RocksDB with %j', async (scenario) => {
+  test.skipIf(!hasRocksDb).each<Scenario>([
+    { fault: 'crash', logs: 1, isShared: true },
+    { fault: 'crash', logs: 0 },
+    { fault: 'error', logs: 1 },
+  ])('by RocksDB with %j', async (scenario) => {
     expect(await countSteps({ ...scenario, isRocksDb: true })).toBeGreaterThan(30)
   })
 })
