@@ -1,4 +1,4 @@
-/** Runs the service from "Running the key-value store in production" as separate processes. */
+/** Runs the service from "Running the key-value store with automatic membership" as separate processes. */
 import { execFile, spawn } from 'node:child_process'
 import { once } from 'node:events'
 import { mkdir, rm, writeFile } from 'node:fs/promises'
