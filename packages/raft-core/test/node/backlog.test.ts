@@ -64,6 +64,26 @@ describe.each([0, 1 << 20])('with a cache of %d bytes', (maxWindowBytes) => {
   })
 })
 
+test('a follower that has drained its backlog is a healthy successor again', async () => {
+  await using world = await World.of(IDS, SMALL)
+  let priority: number | undefined
+  world.loses = (message) => {
+    if (message.type === 'heartbeat-reply' && message.from === 'c') priority = message.priority
+    return false
+  }
+  block(world.at('c'))
+  await writeSingly(world, 'a', 10)
+  await world.tick(3)
+  expect(priority).toBe(0)
+  world.at('c').machine.applies.open()
+  await world.tick(50)
+  block(world.at('c'))
+  await writeSingly(world, 'a', 1)
+  await world.tick(3)
+  world.at('c').machine.applies.open()
+  expect(priority).toBeUndefined()
+})
+
 test('urgent proposals do not exceed the size limit', async () => {
   await using world = await World.of(IDS, SMALL)
   block(world.at('a'))

@@ -122,6 +122,19 @@ test('a follower with a hung disk is not blamed on the network', async () => {
   expect(world.at('a').warnings).toEqual([])
 })
 
+test('writes within the election timeout cause no warning, although a member is down', async () => {
+  await using world = await World.of(['a', 'b', 'c'], SLOW_TICKS)
+  world.isolate('c')
+  await world.tick(25)
+  for (let round = 0; round < 3; round++) {
+    world.at('a').storage.appends.isShut = true
+    await write(world)
+    await world.tick(5)
+    world.at('a').storage.appends.open()
+  }
+  expect(world.at('a').warnings).toEqual([])
+})
+
 test('a long time without a leader is reported once', async () => {
   await using world = await World.of(['a', 'b', 'c'], SLOW_TICKS)
   world.isolate('c')
