@@ -42,7 +42,16 @@ const INDEPENDENT = {
   'grpc-server': ['identities', 'output'],
   'kv-state-machine': ['bits', 'cursor', 'encoded', 'keyBuffers', 'pool', 'reader', 'scratch'],
   // With two copies, `processLimit` can repeat a warning, and `used` can miss one.
-  'raft-core': ['{ signal }', 'copies', 'listenersBySignal', 'processLimit', 'scratch', 'used'],
+  // `processLookups` then runs two lookups per name, which is still bounded.
+  'raft-core': [
+    '{ signal }',
+    'copies',
+    'listenersBySignal',
+    'processLimit',
+    'processLookups',
+    'scratch',
+    'used',
+  ],
   'storage-file': ['slab', 'slabFree'],
   'storage-level': ['lastCompaction'],
   // Each copy generates job IDs with its own random prefix.
