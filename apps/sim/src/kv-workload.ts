@@ -39,7 +39,9 @@ export function kvWorkload(): Workload<KeyValueInput, KeyValueOutput> {
   return {
     open: () => subjectOf(kvStateMachine(SMALL)),
     openOnFiles(files, environment) {
-      const machine = durableKvStateMachine(files, { ...SMALL, fileBytes: 512, cacheBytes: 256 })
+      // Disk faults are injected, and need no warning.
+      const options = { ...SMALL, fileBytes: 512, cacheBytes: 256, onFault() {} }
+      const machine = durableKvStateMachine(files, options)
       const cooperative = machine.cooperative(environment)
       return { ...cooperative, ...subjectOf(machine, cooperative) }
     },
