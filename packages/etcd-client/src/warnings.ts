@@ -7,7 +7,7 @@ export type WarningCode =
 
 /** Emits a process warning. It takes no Error, because Node rejects one from another context, as under Jest. */
 export function emitWarning(message: string, code: WarningCode): void {
-  // eslint-disable-next-line no-restricted-properties -- this is the one place for it
+  // eslint-disable-next-line no-restricted-properties -- all client warnings are emitted here
   process.emitWarning(message, 'CoracleWarning', code)
 }
 

@@ -36,12 +36,12 @@ export function guardCallback<Args extends unknown[]>(
  *
  * @internal
  */
-export function warnOnRejection<Value>(
+export function warnOnRejection<Args extends unknown[]>(
   name: string,
-  callback: (value: Value) => unknown,
-): (value: Value) => void {
+  callback: (...args: Args) => unknown,
+): (...args: Args) => void {
   const warn = warnOfFailure(name)
-  return (value) => catchRejection(callback(value), warn)
+  return (...args) => catchRejection(callback(...args), warn)
 }
 
 /**

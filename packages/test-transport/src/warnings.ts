@@ -27,14 +27,14 @@ const CONNECTION_MISTAKES: readonly (readonly [
   ],
 ]
 
-/** Options for a transport that has no trace, and retries without delay. */
-const UNTRACED: object = { trace: undefined, minReconnectMs: 1, maxReconnectMs: 1 }
+/** Options for a transport that retries without delay. */
+const EAGER: object = { minReconnectMs: 1, maxReconnectMs: 1 }
 
 export function testWarnings(startNode: StartNode): void {
   test.each(CONNECTION_MISTAKES)('warns about %s', async (_, ofA, ofB, pattern) => {
     using warnings = captureWarnings(/^node [ab] /)
-    const a = await startNode('a', { ...UNTRACED, ...ofA })
-    const { address } = await startNode('b', { ...UNTRACED, ...ofB })
+    const a = await startNode('a', { ...EAGER, ...ofA })
+    const { address } = await startNode('b', { ...EAGER, ...ofB })
     a.transport.setPeers([{ id: 'b', address }])
     await until(() => warnings.messages.length > 0)
     expect(warnings.messages).toEqual([expect.stringMatching(pattern)])

@@ -65,9 +65,9 @@ export async function callSelf(
 function openSocket(options: Resolved, address: string): Socket {
   const { secure, ...where } = placeToCall(address, options)
   const tls = secure ? options.tls : null
-  const socketOptions = { ...peerSocketOptions(options.handshakeTimeoutMs), ...where }
-  if (tls === null) return connectPlain(socketOptions)
-  return connectSecure({ ...withServerName(outboundTls(tls), where), ...socketOptions })
+  const defaults = peerSocketOptions(options.handshakeTimeoutMs)
+  if (tls === null) return connectPlain({ ...defaults, ...where })
+  return connectSecure({ ...defaults, ...withServerName(outboundTls(tls), where), ...where })
 }
 
 function handshake(connection: Connection, options: Resolved, call: Call): Promise<Welcome> {

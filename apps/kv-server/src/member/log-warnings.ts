@@ -13,7 +13,6 @@ const HANDLED: ReadonlySet<unknown> = new Set<WarningCode>([
   'NODE_STOPPED',
   'OTHER_CLUSTER',
   'STATE_CORRUPTED',
-  'TLS_OPTION',
   'VOTED_WITHOUT_LOG',
 ])
 

@@ -2,7 +2,7 @@ import dns from 'node:dns'
 
 type Respond = (error: Error | null, found: dns.LookupAddress[]) => void
 
-/** A faster lookup has hardly used up the attempt that started it. */
+/** A faster result is not cached, because the attempt that started the lookup can still use it. */
 const SLOW_MS = 250
 
 /**

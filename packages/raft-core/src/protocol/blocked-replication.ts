@@ -23,7 +23,7 @@ const BLOCKED_TIMEOUTS = 3
  * Otherwise it could be re-elected, because it has the longest log.
  */
 const CAMPAIGN_DELAY_TIMEOUTS = 3
-/** A blocked follower is silent whenever its connections are reopened, but not for this many election timeouts. */
+/** A follower that is unresponsive for this many election timeouts is down, and not merely reconnecting. */
 const RECONNECT_TIMEOUTS = 5
 
 /**

@@ -109,15 +109,15 @@ export function tickStalledDisk(raft: RaftState): void {
 
 /**
  * A successor needs the votes of a majority, which slow disks do not persist in time. The leader
- * therefore waits for a healthy majority. A silent follower may be healthy too, but is more often down,
- * so it counts only if a majority is silent or the write has hung.
+ * therefore waits for a healthy majority. An unresponsive follower may be healthy too, but is more often
+ * down, so it counts only if a majority is unresponsive or the write has hung.
  */
 function isReplaceable(raft: RaftState): boolean {
-  const isSilent = (peer: Progress): boolean => !isRecentlyActive(raft, peer)
+  const isUnresponsive = (peer: Progress): boolean => !isRecentlyActive(raft, peer)
   const writeTicks = raft.effects.writing?.ticks ?? 0
   if (writeTicks >= HUNG_WRITE_TIMEOUTS * raft.options.electionTicks)
-    return isMajority(raft, (peer) => peer.isHealthy || isSilent(peer))
-  return isMajority(raft, (peer) => isKnownHealthy(raft, peer)) || isMajority(raft, isSilent)
+    return isMajority(raft, (peer) => peer.isHealthy || isUnresponsive(peer))
+  return isMajority(raft, (peer) => isKnownHealthy(raft, peer)) || isMajority(raft, isUnresponsive)
 }
 
 /** Whether the followers that pass the test are a majority without the leader. */

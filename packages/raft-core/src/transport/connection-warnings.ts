@@ -122,7 +122,7 @@ export class ConnectionWarnings {
     // A mistake usually affects both directions, and the outbound warning can name the peer.
     if (!isRejection(reason) || [...this.#peers.values()].some(({ rejections }) => rejections > 0))
       return
-    // If every member is connected, the caller is a stranger, such as a port scanner.
+    // If every member is connected, the caller is not a member, and may be a port scanner.
     const others = [...this.#peers.keys()].filter((id) => id !== this.#id)
     if (others.length > 0 && others.every(this.#isHeard)) return
     this.#rejectedCalls += 1

@@ -3,25 +3,18 @@
  * in a process, and cannot cancel one. Connection attempts therefore share one lookup per name, which
  * may outlast them.
  */
-import { builtinModule } from '../builtin.ts'
 import { type Environment, runAfter, systemEnvironment } from '../environment.ts'
+import { type HostAddress, resolveWithSystem } from './system-resolver.ts'
 
 /** If a lookup takes longer, callers use the previous addresses in the meantime. */
-const PATIENCE_MS = 500
+const MAX_WAIT_MS = 500
 /** A lookup that takes longer has probably waited for a name server's timeout. */
 const SLOW_MS = 2_000
-/** A slow name keeps its place in line for this long after a request. It exceeds a reconnect interval. */
+/** A slow name keeps its priority for this long after a request. It exceeds a reconnect interval. */
 const WAITING_MS = 10_000
 const MAX_NAMES = 1_024
 
-/** @internal */
-export interface HostAddress {
-  readonly address: string
-  readonly family: number
-}
-
-/** Queries the resolver. Rejects with the code `ENOTFOUND` if the name does not exist. */
-export type Resolve = (name: string) => Promise<readonly HostAddress[]>
+type Resolve = typeof resolveWithSystem
 
 interface Lookup {
   readonly finished: Promise<void>
@@ -78,7 +71,7 @@ export class HostLookups {
   }
 
   /**
-   * Slow names take turns, which leaves one of Node's two slots to the application and to the other
+   * Slow names are looked up one at a time, which leaves one of Node's two slots to the application and to the other
    * names. They are not queued, because a queued lookup would delay the exit of the process.
    */
   #mayStart(host: Host): boolean {
@@ -95,7 +88,7 @@ export class HostLookups {
     const startedMs = this.#clock.now()
     const finished = this.#update(name, host, startedMs)
     const finishedOrOverdue = new Promise<void>((resolve, reject) => {
-      const cancel = runAfter(this.#clock, PATIENCE_MS, resolve)
+      const cancel = runAfter(this.#clock, MAX_WAIT_MS, resolve)
       finished.finally(cancel).then(resolve, reject)
     })
     return { finished, finishedOrOverdue, startedMs }
@@ -126,27 +119,6 @@ function unknownHost(): Host {
     finishedMs: 0,
   }
 }
-
-interface NodeDns {
-  readonly ADDRCONFIG: number
-  lookup(
-    name: string,
-    options: { readonly all: true; readonly hints: number },
-    done: (error: Error | null, addresses: readonly HostAddress[]) => void,
-  ): void
-}
-
-const resolveWithSystem: Resolve = (name) =>
-  new Promise((resolve, reject) => {
-    const dns = builtinModule('node:dns') as NodeDns
-    const { platform } = builtinModule('node:process') as { readonly platform: string }
-    // Like `net.connect`, skip a family that the machine lacks, because some name servers ignore those
-    // queries. That would also hide the loopback address of the family.
-    const hints = platform === 'win32' || name.endsWith('localhost') ? 0 : dns.ADDRCONFIG
-    dns.lookup(name, { all: true, hints }, (error, found) =>
-      error ? reject(error) : resolve(found),
-    )
-  })
 
 let processLookups: HostLookups | undefined
 

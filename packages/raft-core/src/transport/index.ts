@@ -20,7 +20,8 @@ export { handshakeError, tlsFailure } from './connection-warnings.ts'
 export { type PeerReports, Reconnector } from './reconnector.ts'
 export type { TransportEvent } from '../trace.ts'
 export { withServerName } from './host-identity.ts'
-export { type HostAddress, lookUpHost } from './host-lookups.ts'
+export { lookUpHost } from './host-lookups.ts'
+export type { HostAddress } from './system-resolver.ts'
 export type { NetworkTransport } from './network-transport.ts'
 export {
   NETWORK_OPTIONS,

@@ -32,7 +32,7 @@ export interface NetworkTransportOptions<Tls extends object> {
   /** Called synchronously with every event. Its first failure becomes a process warning. */
   readonly trace?: (event: TransportEvent) => void
   /**
-   * Receives warnings, such as about a lasting connection problem or an expiring certificate. Default:
+   * Receives warnings, such as about a persistent connection problem or an expiring certificate. Default:
    * a process warning.
    */
   readonly onWarning?: OnWarning

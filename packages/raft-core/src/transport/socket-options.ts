@@ -1,5 +1,6 @@
 import { builtinModule } from '../builtin.ts'
-import { type HostAddress, lookUpHost } from './host-lookups.ts'
+import { lookUpHost } from './host-lookups.ts'
+import type { HostAddress } from './system-resolver.ts'
 
 /**
  * Node.js abandons each address of a host but the last after 250 ms. If the last one has no route, as

@@ -49,7 +49,7 @@ test('a mistake that affects both directions is not also reported for the caller
   expect(repeat(500, () => warnings.rejectedCaller('b:2', REJECTED))).toEqual([])
 })
 
-test('a stranger causes no warning while every member is connected', () => {
+test('an unknown caller causes no warning while every member is connected', () => {
   const { warnings, repeat } = setUp()
   let heard = ['b', 'c']
   const members = ['a', ...heard].map((id) => ({ id, address: `${id}:1` }))

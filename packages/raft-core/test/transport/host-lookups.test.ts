@@ -1,7 +1,8 @@
 import { describe, expect, test, vi } from 'vitest'
 import { builtinModule } from '../../src/builtin.ts'
-import { type HostAddress, HostLookups } from '../../src/transport/host-lookups.ts'
+import { HostLookups } from '../../src/transport/host-lookups.ts'
 import { peerSocketOptions } from '../../src/transport/socket-options.ts'
+import type { HostAddress } from '../../src/transport/system-resolver.ts'
 import { pass, virtualTime } from '../shared-transport/network.ts'
 
 const at = (address: string): HostAddress[] => [{ address, family: 4 }]
@@ -91,7 +92,7 @@ describe('names whose lookups hang', () => {
     return resolver
   }
 
-  test('take turns, one at a time', async () => {
+  test('are looked up one at a time, in rotation', async () => {
     const { request, running, respond } = await startWithSlowNames()
     const turns: string[] = []
     for (let round = 0; round < 6; round++) {
@@ -119,7 +120,7 @@ describe('names whose lookups hang', () => {
     expect(running()).toEqual(['c'])
   })
 
-  test('stop taking turns after a prompt result', async () => {
+  test('are looked up concurrently again after a fast result', async () => {
     const { request, running, respond } = await startWithSlowNames()
     request('a')
     await respond(at('new'))

@@ -1,4 +1,4 @@
-import { catchRejection, warnOfFailure, warnThrough } from '../../callbacks.ts'
+import { warnOnRejection, warnThrough } from '../../callbacks.ts'
 import type { Transport } from '../../contracts/transport.ts'
 import { emitWarning, inGroup, type OnWarning, type Warn } from '../../warnings.ts'
 
@@ -20,11 +20,8 @@ export function nodeWarnings(options: {
 }): NodeWarnings {
   const { onWarning } = options
   const group = options.transport?.raftGroup
-  const onRejection = warnOfFailure('onWarning')
   const emit: Warn =
-    typeof onWarning === 'function'
-      ? (message, code) => catchRejection(onWarning(message, code), onRejection)
-      : emitWarning
+    typeof onWarning === 'function' ? warnOnRejection('onWarning', onWarning) : emitWarning
   const warn: Warn = (message, code) => {
     if (group === undefined) emit(message, code)
     else if (group.limitWarning === undefined) emit(inGroup(group.name, message), code)
