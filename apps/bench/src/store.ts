@@ -1,6 +1,7 @@
 /**
- * Compares the README's stack with etcd. Calls to the store are made in the leader's process, while
- * those of etcd's Go client cross a socket.
+ * Compares the README's stack with etcd, also with gRPC in place of TCP, and with storage-file in
+ * place of LevelDB. Calls to the store are made in the leader's process, while those of etcd's Go
+ * client cross a socket.
  */
 import { setTimeout as sleep } from 'node:timers/promises'
 import { goClient } from './etcd/generator.ts'
@@ -26,8 +27,9 @@ const LOADS = [
 export async function* benchStore(progress: (what: string) => void): AsyncGenerator<Row> {
   await using tcp = await startTrio(process.execPath, [MEMBER, 'store:level+tcp'])
   await using grpc = await startTrio(process.execPath, [MEMBER, 'store:level+grpc'])
+  await using file = await startTrio(process.execPath, [MEMBER, 'store:file+tcp'])
   await using etcd = await startEtcd(progress)
-  const trios = { TCP: tcp, gRPC: grpc, ...(etcd && { etcd }) }
+  const trios = { TCP: tcp, gRPC: grpc, 'storage-file': file, ...(etcd && { etcd }) }
   for (const load of LOADS) {
     const turn = async (trio: Trio): Promise<number> => {
       await sleep(PAUSE_MS)
