@@ -12,7 +12,7 @@ const PRIVATE = {
   'etcd-client': ['idleWatches', 'trusted'],
   'grpc-server': ['delayed', 'Http2Error', 'waiting'],
   'kv-state-machine': ['dropped', 'KeyList', 'STORED'],
-  'raft-core': ['CopyError', 'ObsoleteMoveError', 'readState'],
+  'raft-core': ['DiscardedSnapshotError', 'ObsoleteMoveError', 'readState'],
   replica: ['TooLarge'],
   simulator: ['DiskCorruption', 'DiskFailure'],
   'storage-file': ['abandonedReaders'],

@@ -1,4 +1,4 @@
-import { recognizeCopies } from './copies.ts'
+import { recognizeCopies } from './duplicate-packages.ts'
 import type { NodeId } from './types.ts'
 
 /**
@@ -45,7 +45,7 @@ export type RaftErrorCode =
  */
 export class RaftError extends Error {
   /**
-   * Makes `instanceof` work even if several copies of this package are loaded. The check uses the
+   * Makes `instanceof` work even if this package is loaded several times. The check uses the
    * error name, so that it also recognizes errors from version 0.2.
    */
   static override [Symbol.hasInstance](value: unknown): boolean {

@@ -287,8 +287,8 @@ export interface ProposeReply extends Header<'propose-reply'> {
   readonly first: Position
   /**
    * Set if the rejection of a batch with an `order` is final. It is the id of the last batch that
-   * the leader appended for that incarnation, or 0. No copy of a later batch that is pending at the
-   * sender will be appended. Older releases omit this field.
+   * the leader appended for that incarnation, or 0. No later batch that is pending at the sender
+   * will be appended, in any attempt. Older releases omit this field.
    */
   readonly lastAppended?: number
 }

@@ -183,7 +183,7 @@ export interface NodeOptions extends ProtocolOptions {
    * Default 5000.
    *
    * With sync points, a leader also retains the entries that a lagging follower lacks, up to
-   * `keepBytes`, to avoid copying the database. A value below the default turns that off.
+   * `keepBytes`, to avoid a snapshot of the database. A value below the default turns that off.
    */
   readonly keepEntries: number
   /**

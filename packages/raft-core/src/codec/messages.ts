@@ -237,7 +237,7 @@ const INCREMENTAL_SINCE = 5
 /** The message format version that added the `receipts` field. */
 const RECEIPTS_SINCE = 6
 /** The message format version that added retransmission of forwarded proposals. */
-const COPIES_SINCE = 7
+const ATTEMPTS_SINCE = 7
 /** The message format version that added leader priorities. */
 const PRIORITIES_SINCE = 8
 /** The message format version that added uncommitted cluster ids. */
@@ -339,7 +339,7 @@ function readReceipts(reader: Reader, version: number, cluster: Tail): Tail {
     const accepted = reader.u32()
     batches.push({ node, id, accepted, first: readPosition(reader) })
   }
-  const recognizesCopies = version >= COPIES_SINCE && reader.boolean()
+  const recognizesCopies = version >= ATTEMPTS_SINCE && reader.boolean()
   const receipts = { completeFrom, batches }
   return { ...cluster, receipts: recognizesCopies ? { ...receipts, recognizesCopies } : receipts }
 }
@@ -549,7 +549,7 @@ function readPropose(reader: Reader, { from, to, version }: Source, term: Term):
   const id = reader.u64()
   const commands = readCommands(reader)
   const message: Mutable<Propose> = { type: 'propose', from, to, term, id, commands }
-  if (version >= COPIES_SINCE && reader.boolean())
+  if (version >= ATTEMPTS_SINCE && reader.boolean())
     message.copy = { number: reader.u32(), after: reader.u64() }
   if (version >= URGENT_SINCE && reader.boolean()) message.urgent = true
   if (version >= ORDER_SINCE && reader.boolean())

@@ -33,7 +33,7 @@ export interface UnloadContext {
 }
 
 export interface TransferRequest {
-  /** True if the node must first copy its database. */
+  /** True if the node must first take a snapshot of its database. */
   readonly needsCopy: boolean
   onGranted(): void
 }

@@ -1,4 +1,4 @@
-import { recognizeCopies } from '../copies.ts'
+import { recognizeCopies } from '../duplicate-packages.ts'
 
 /**
  * Storage error codes and their recovery actions.

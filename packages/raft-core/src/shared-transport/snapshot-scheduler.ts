@@ -6,9 +6,9 @@ import { AbortScope } from '../waiting.ts'
 
 /** How long a transfer may continue while others are waiting. */
 const SLICE_MS = 5_000
-/** How long a group may take to copy or open its snapshot while others are waiting. */
+/** How long a group may need to take or open its snapshot while others are waiting. */
 const MAX_PREPARATION_MS = 40_000
-/** No further database is copied while this many interrupted transfers still need their copies. */
+/** No further snapshot is taken while this many interrupted transfers still need theirs. */
 const MAX_INTERRUPTED = 2
 
 /** Starts a transfer on the underlying transport. */
@@ -27,8 +27,8 @@ export interface Slot extends TransferSlot, TransferRequest {
 }
 
 /**
- * Runs the snapshot transfers to one peer, one at a time. A node takes its slot before it chooses or
- * copies a snapshot, which could otherwise be outdated when it is sent. A long transfer is interrupted
+ * Runs the snapshot transfers to one peer, one at a time. A node obtains its slot before it chooses or
+ * takes a snapshot, which could otherwise be outdated when it is sent. A long transfer is interrupted
  * if others are waiting. Its node retries, and resumes it at the same offset.
  */
 export class SnapshotScheduler {

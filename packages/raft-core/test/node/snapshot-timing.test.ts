@@ -1,6 +1,6 @@
 import { describe, expect, test } from 'vitest'
 import type { Environment } from '../../src/environment.ts'
-import { CopyMonitor } from '../../src/node/snapshots/copy-monitor.ts'
+import { SnapshotMonitor } from '../../src/node/snapshots/snapshot-monitor.ts'
 import { LogRetention } from '../../src/node/snapshots/log-retention.ts'
 import { parseRetryAfter, retryAfterError } from '../../src/node/snapshots/retry-after.ts'
 import { SnapshotSchedule } from '../../src/node/snapshots/snapshot-schedule.ts'
@@ -115,7 +115,7 @@ describe('the retry of a snapshot transfer', () => {
 })
 
 test('the node waits longer for a stalled copy after each one that it abandons', () => {
-  const monitor = new CopyMonitor({ electionTicks: 1, tickMs: 100 }, () => {})
+  const monitor = new SnapshotMonitor({ electionTicks: 1, tickMs: 100 }, () => {})
   function ticksUntilAbandoned(canAbandon: boolean): number {
     let [ticks, isAbandoned] = [0, false]
     const abandon = () => ((isAbandoned = true), canAbandon)

@@ -6,8 +6,8 @@
  *    batch only if it has appended all commands of the predecessor.
  * 2. The leader considers batches only in increasing order of id. A delayed batch, which may have
  *    timed out, is thus never appended after a later one.
- * 3. By rule 2, no copy of a rejected batch is appended. By rule 1, neither are its successors. The
- *    leader therefore reports the last batch that it appended, and the follower requeues all later
+ * 3. By rule 2, no attempt of a rejected batch is appended. By rule 1, neither are its successors.
+ *    The leader therefore reports the last batch that it appended, and the follower requeues all later
  *    batches, in call order. Cancelled proposals are dropped at that point.
  * 4. Nothing is sent in a term until the proposals of earlier terms are resolved (proposals.ts). A
  *    new leader keeps a prefix of the log, so the proposals that it loses are the latest ones.
@@ -31,7 +31,7 @@ export class BatchSequence {
   /** The last batch of which all commands were appended. */
   #lastComplete = 0
 
-  /** Returns whether the batch may be appended now. No later copy of it is admitted. */
+  /** Returns whether the batch may be appended now. No later attempt of it is admitted. */
   admit({ id, order }: Propose): boolean {
     if (id <= this.#lastConsidered) return false
     this.#lastConsidered = id

@@ -1,7 +1,7 @@
 import type { BatchOrder } from '../../messages.ts'
 import type { Term } from '../../types.ts'
 import { bytesOf, enterStage, leaveStage, type Proposal } from './proposal.ts'
-import type { SentCopy } from './retransmission.ts'
+import type { SentAttempt } from './retransmission.ts'
 
 /** Proposals that were forwarded in one message and are awaiting the leader's reply. */
 export interface Batch<Result> {
@@ -20,7 +20,7 @@ export interface Batch<Result> {
    * The latest send attempt, or null if the batch cannot be resent because the leader does not
    * support deduplication.
    */
-  sent: SentCopy | null
+  sent: SentAttempt | null
 }
 
 /** The batches that await the leader's reply. */

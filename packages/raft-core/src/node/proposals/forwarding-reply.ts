@@ -8,7 +8,7 @@ export type Reply = Pick<ProposeReply, 'id' | 'accepted' | 'first' | 'lastAppend
 export type ReplyOutcome =
   /** It appended the batch, or a prefix of it. */
   | { readonly type: 'appended' }
-  /** It rejected one copy of the batch, but may append another. */
+  /** It rejected one attempt to send the batch, but may accept another. */
   | { readonly type: 'inconclusive' }
   | {
       /**

@@ -15,7 +15,7 @@ import type { LogIndex } from '../../types.ts'
 import type { ReceiptTracker } from './receipts.ts'
 
 /** The follower's latest attempt to send a batch. */
-export interface SentCopy extends BatchCopy {
+export interface SentAttempt extends BatchCopy {
   readonly tick: number
 }
 
@@ -46,7 +46,7 @@ export class LossDetector {
     this.#probe = null
   }
 
-  isLost({ number, tick }: SentCopy, now: number, electionTicks: number): boolean {
+  isLost({ number, tick }: SentAttempt, now: number, electionTicks: number): boolean {
     if (tick < this.#drainedAt) return true
     // If the transport reported message loss, resend the batch with exponential backoff. Allow one
     // tick of tolerance, because loss reports are rate-limited.
@@ -65,8 +65,8 @@ export class LossDetector {
   }
 }
 
-export function isRetransmission(copy: BatchCopy | null | undefined): boolean {
-  return (copy?.number ?? 1) > 1
+export function isRetransmission(attempt: BatchCopy | null | undefined): boolean {
+  return (attempt?.number ?? 1) > 1
 }
 
 /** Deduplicates the forwarded batches that this node appends as leader. */
@@ -82,19 +82,19 @@ export class AppendedBatches {
     this.#receipts = receipts
   }
 
-  record({ from: node, id, copy }: Propose, { accepted, first }: Placement): void {
+  record({ from: node, id, copy: attempt }: Propose, { accepted, first }: Placement): void {
     this.#receipts.record({ node, id, accepted, first })
-    if (isRetransmission(copy)) this.#lastRetransmissionIndex = first.index
+    if (isRetransmission(attempt)) this.#lastRetransmissionIndex = first.index
   }
 
   /**
    * Returns the batch's deduplication record if the batch was already appended, null if it was not,
    * or `unknown` if the record may have been evicted.
    */
-  find({ from: node, id, copy }: Propose): Receipt | 'unknown' | null {
-    if (copy === undefined) return null
-    if (!isRetransmission(copy) && this.#lastRetransmissionIndex <= copy.after) return null
-    return this.#receipts.find({ node, id }, copy.after)
+  find({ from: node, id, copy: attempt }: Propose): Receipt | 'unknown' | null {
+    if (attempt === undefined) return null
+    if (!isRetransmission(attempt) && this.#lastRetransmissionIndex <= attempt.after) return null
+    return this.#receipts.find({ node, id }, attempt.after)
   }
 }
 

@@ -15,7 +15,7 @@ import {
   lastIndexWith,
   type AdapterContext,
   type SnapshotInterval,
-  CopyError,
+  DiscardedSnapshotError,
   type StateAdapter,
   type StateSnapshots,
 } from './state-snapshots.ts'
@@ -103,7 +103,10 @@ export class MemoryState implements StateSnapshots {
     return this.#machine.canSnapshot?.() ?? true
   }
 
-  /** A failed copy can be discarded, because the previous snapshot or sync point and the log are intact. */
+  /**
+   * A failed snapshot can be discarded, because the previous snapshot or sync point and the log are
+   * intact.
+   */
   async take(meta: SnapshotMeta): Promise<SnapshotInterval> {
     const reader = new StateReader(this.#environment, this.#signal)
     const size = { bytes: 0 }
@@ -120,10 +123,12 @@ export class MemoryState implements StateSnapshots {
     } catch (error) {
       // The storage may have failed before it read a chunk, or left the stream open.
       await reader.close(source)
-      if (!(error instanceof CopyError || isDiskFull(error))) throw error
+      if (!(error instanceof DiscardedSnapshotError || isDiskFull(error))) throw error
       this.#resume()
       await this.dropUnfinished()
-      throw error instanceof CopyError ? error : new CopyError(error, NO_SPACE)
+      throw error instanceof DiscardedSnapshotError
+        ? error
+        : new DiscardedSnapshotError(error, NO_SPACE)
     } finally {
       this.reader = null
     }
@@ -151,7 +156,7 @@ export class MemoryState implements StateSnapshots {
     if (error instanceof InvariantError || error instanceof SnapshotTypeError) throw error
     this.#signal.throwIfAborted()
     this.#resume()
-    throw new CopyError(error)
+    throw new DiscardedSnapshotError(error)
   }
 
   /**
@@ -178,7 +183,7 @@ export class MemoryState implements StateSnapshots {
     return size.bytes
   }
 
-  /** Discards the stored snapshot. Throws a `CopyError` if even that needs more space. */
+  /** Discards the stored snapshot. Throws a `DiscardedSnapshotError` if even that needs more space. */
   discard(): Promise<void> {
     return this.#unlessFull(discardSnapshot(this.#storage))
   }
@@ -189,7 +194,7 @@ export class MemoryState implements StateSnapshots {
     } catch (error) {
       if (!isDiskFull(error)) throw error
       await this.dropUnfinished()
-      throw new CopyError(error, NO_SPACE)
+      throw new DiscardedSnapshotError(error, NO_SPACE)
     }
   }
 

@@ -12,7 +12,7 @@ import { retryAfterError } from './retry-after.ts'
 import { retryTimeouts } from './snapshot-schedule.ts'
 import type { SnapshotStore } from './snapshot-store.ts'
 import { type Counter, isSame, NOTHING_HELD, verified, watchFailure } from './snapshot-stream.ts'
-import { CopyError } from './state-snapshots.ts'
+import { DiscardedSnapshotError } from './state-snapshots.ts'
 
 /**
  * The maximum number of pending snapshot transfers. Transfers accumulate if a disk write hangs and
@@ -202,7 +202,8 @@ export class SnapshotReceiver {
       await this.#store.write(meta, stream.chunks, offset)
       return null
     } catch (failure) {
-      if (failure instanceof CopyError) return this.#noteDiskFull(meta, failure.message)
+      if (failure instanceof DiscardedSnapshotError)
+        return this.#noteDiskFull(meta, failure.message)
       if (!stream.hasFailed()) throw failure
       if (counter.bytes > 0) this.#keep(meta, counter)
       else await this.#store.drop()

@@ -131,24 +131,24 @@ export class SnapshotSender {
   }
 
   /**
-   * True if a transfer would start as soon as there is a snapshot with data. A copy is expensive, so
-   * the follower must have responded since the request: it may have fallen behind because it is down.
+   * True if a transfer would start as soon as there is a snapshot with data. Taking one is expensive,
+   * so the follower must have responded since the request: it may have fallen behind because it is down.
    */
   get isWaiting(): boolean {
     if (this.#requested.size === 0) return false
     const { raft, transport } = this.#parts
     return raft.peers.some((peer) => {
       const hasSlot = !transport.raftGroup || this.#slots.get(peer.id)?.state === 'granted'
-      return hasSlot && this.#awaitsCopy(peer) && this.#isDue(peer.id)
+      return hasSlot && this.#awaitsData(peer) && this.#isDue(peer.id)
     })
   }
 
-  #awaitsCopy({ id, state, silentTicks }: PeerStatus): boolean {
+  #awaitsData({ id, state, silentTicks }: PeerStatus): boolean {
     const requestedAt = this.#requested.get(id) ?? Infinity
     return state === 'snapshot' && this.#parts.ticker.now - silentTicks > requestedAt
   }
 
-  /** Lets other groups send their snapshots while this node cannot copy its state. */
+  /** Lets other groups send their snapshots while this node cannot take one. */
   postpone(delayMs: number): void {
     const { store, ticker, options } = this.#parts
     if (store.hasData) return
@@ -185,11 +185,14 @@ export class SnapshotSender {
     const { transport, store, scheduler, ticker } = this.#parts
     if (transport.raftGroup === undefined) return true
     const { id } = peer
-    const needsCopy = !store.hasData
-    const isReady = !needsCopy || (this.#awaitsCopy(peer) && ticker.now >= this.#postponedUntil)
+    const needsData = !store.hasData
+    const isReady = !needsData || (this.#awaitsData(peer) && ticker.now >= this.#postponedUntil)
     if (isReady && (this.#slots.get(id)?.state ?? 'ended') === 'ended') {
       const onGranted = (): void => scheduler.enqueue(() => this.#startIfDue(id))
-      this.#slots.set(id, transport.raftGroup.queueTransfer(id, { needsCopy, onGranted }))
+      this.#slots.set(
+        id,
+        transport.raftGroup.queueTransfer(id, { needsCopy: needsData, onGranted }),
+      )
     }
     return this.#slots.get(id)?.state === 'granted'
   }

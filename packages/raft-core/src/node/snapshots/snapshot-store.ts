@@ -76,7 +76,7 @@ export class SnapshotStore {
     return this.#replace(meta, this.#snapshots.take(meta))
   }
 
-  /** Like `take`, but copies no data if the state machine has sync points. */
+  /** Like `take`, but stores no data if the state machine has sync points. */
   sync(meta: SnapshotMeta): Promise<void> {
     return this.#replace(meta, this.#snapshots.sync?.(meta) ?? this.#snapshots.take(meta))
   }

@@ -54,7 +54,7 @@ export class StateReader {
     }
   }
 
-  /** Yields the chunks of `source`. Call `close` if the copy fails. */
+  /** Yields the chunks of `source`. Call `close` if the snapshot fails. */
   async *read(source: AsyncIterator<Uint8Array>): AsyncGenerator<Uint8Array> {
     // Not `using`, because some browsers lack `Symbol.dispose`.
     const ended = new AbortScope(this.#abandoned.signal, this.#stopping)
@@ -79,7 +79,7 @@ export class StateReader {
     if (!this.#isDone) await this.#awaitBriefly(source.return?.())
   }
 
-  /** The copy has already failed, so an error from `work` adds nothing. */
+  /** The snapshot has already failed, so an error from `work` adds nothing. */
   async #awaitBriefly(work: unknown): Promise<void> {
     const grace = new AbortScope(this.#abandoned.signal)
     const stopTimer = runAfter(this.#environment, CLOSE_GRACE_MS, () => grace.abort())

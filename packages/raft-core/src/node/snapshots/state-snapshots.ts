@@ -82,8 +82,8 @@ export const FIND_THE_STATE: string =
  */
 export type SnapshotInterval = number
 
-/** A copy of the state has failed, and was discarded. Nothing has changed, so the node can continue. */
-export class CopyError extends Error {
+/** A snapshot has failed, and was discarded. Nothing has changed, so the node can continue. */
+export class DiscardedSnapshotError extends Error {
   /** True if space has been freed since, so that another attempt may succeed. */
   canRetryNow = false
 
@@ -103,7 +103,7 @@ export interface StateSnapshots {
   readonly hasData?: boolean
   /**
    * True if the node can continue without the latest snapshot. If reading it fails, `hasData` becomes
-   * false, so that the state is copied again. Default false.
+   * false, so that another snapshot is taken. Default false.
    */
   readonly isDisposable?: boolean
   /**
@@ -111,7 +111,7 @@ export interface StateSnapshots {
    * that time.
    */
   readonly isReadingState: boolean
-  /** The copy that `prepare` or `take` is waiting for, if any. */
+  /** The snapshot stream that `prepare` or `take` is waiting for, if any. */
   readonly reader?: StateReader | null
   /** Records the index of the last command that was passed to `apply`. */
   noteCommand?(index: LogIndex): void
@@ -122,14 +122,15 @@ export interface StateSnapshots {
   /**
    * Takes a snapshot of the current state. The state machine is idle when this is called. The node
    * continues to apply commands while the snapshot is written, unless `isReadingState` is true.
-   * Any error other than a `CopyError`, here or in `prepare`, is fatal.
+   * Any error other than a `DiscardedSnapshotError`, here or in `prepare`, is fatal.
    */
   take(meta: SnapshotMeta): Promise<SnapshotInterval>
-  /** Like `take`, but only makes the state durable where it is, without copying it. */
+  /** Like `take`, but only makes the state durable where it is, without taking a snapshot. */
   sync?(meta: SnapshotMeta): Promise<SnapshotInterval>
   /**
    * Replaces the stored snapshot with a snapshot received from the leader. `after` is the byte
-   * offset at which to resume an interrupted write. Throws a `CopyError` if the snapshot does not fit.
+   * offset at which to resume an interrupted write. Throws a `DiscardedSnapshotError` if the
+   * snapshot does not fit.
    */
   write(
     meta: SnapshotMeta,

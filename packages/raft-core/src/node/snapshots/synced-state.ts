@@ -19,7 +19,7 @@ import {
   type Inspection,
   type AdapterContext,
   type SnapshotInterval,
-  CopyError,
+  DiscardedSnapshotError,
   type StateAdapter,
   type StateSnapshots,
 } from './state-snapshots.ts'
@@ -40,10 +40,10 @@ export function syncedAdapter<Result>(
     // The storage has a newer snapshot only if a restore is pending: after a crash, a backup restore
     // or an import, or when sync points are first used.
     async start(storage, warn) {
-      const copy = indexOf(stored.snapshot) > 0 ? stored.snapshot : null
+      const pending = indexOf(stored.snapshot) > 0 ? stored.snapshot : null
       let appliedIndex = Math.max(indexAtStart, indexOf(own))
       if (own !== null) await replayToSyncPoint(storage, stored, machine)
-      else if (copy !== null) {
+      else if (pending !== null) {
         assert(id !== undefined, 'a node has an id when it starts')
         await restoreSnapshot(storage, machine, signal, warn)
         // `durableIndex` may keep its initial value, which is that of the replaced state.
@@ -52,15 +52,15 @@ export function syncedAdapter<Result>(
         appliedIndex = indexAfterRestore(stored, restoredIndex)
         if (reported > appliedIndex)
           warn(describeUnchangedIndex(appliedIndex, reported), 'STATE_MACHINE_MISTAKE')
-        const meta = withClusterId(copy, stored.owner?.cluster ?? null)
+        const meta = withClusterId(pending, stored.owner?.cluster ?? null)
         await machine.saveSyncPoint(encodeSyncPoint(id, meta))
       }
-      if (copy !== null) await discardSnapshot(storage)
+      if (pending !== null) await discardSnapshot(storage)
       return { appliedIndex, interval: 0 }
     },
     snapshots(node) {
-      const copies = new MemoryState(machine, node, { isDisposable: true })
-      return new SyncedState({ ...node, machine, indexAtStart, copies })
+      const temporary = new MemoryState(machine, node, { isDisposable: true })
+      return new SyncedState({ ...node, machine, indexAtStart, temporary })
     },
   }
 }
@@ -78,8 +78,8 @@ interface Dependencies extends AdapterContext {
   readonly machine: SyncedStateMachine
   /** The state machine's `durableIndex` before the node started. */
   readonly indexAtStart: LogIndex
-  /** Copies snapshots between the state machine and the storage. */
-  readonly copies: MemoryState
+  /** Moves snapshots between the state machine and the storage. */
+  readonly temporary: MemoryState
 }
 
 /**
@@ -92,9 +92,9 @@ class SyncedState implements StateSnapshots {
   readonly #parts: Dependencies
   /** The snapshot in the storage. A node discards any snapshot at startup. */
   #stored: SnapshotMeta | null = null
-  /** Whether that snapshot is this node's own copy, which a sync point covers. */
-  #isOwnCopy = false
-  /** Whether reading that copy has failed. It must still be discarded. */
+  /** Whether that snapshot is this node's own, so that a sync point covers it. */
+  #isOwn = false
+  /** Whether reading that snapshot has failed. It must still be discarded. */
   #isLost = false
   #isSyncing = false
   /** The last command that this node has applied, or 0 if there was none since the last restore. */
@@ -109,15 +109,15 @@ class SyncedState implements StateSnapshots {
   }
 
   get isDisposable(): boolean {
-    return this.#stored !== null && this.#isOwnCopy
+    return this.#stored !== null && this.#isOwn
   }
 
   get isReadingState(): boolean {
-    return this.#isSyncing || this.#parts.copies.isReadingState
+    return this.#isSyncing || this.#parts.temporary.isReadingState
   }
 
   get reader(): StateReader | null {
-    return this.#parts.copies.reader
+    return this.#parts.temporary.reader
   }
 
   noteCommand(index: LogIndex): void {
@@ -138,21 +138,24 @@ class SyncedState implements StateSnapshots {
    * `prepareSnapshot`, which may capture the state (see `loadSyncPoint`).
    */
   async take(meta: SnapshotMeta): Promise<SnapshotInterval> {
-    const { copies } = this.#parts
+    const { temporary } = this.#parts
     await this.#saveSyncPoint(meta)
     let taking: Promise<SnapshotInterval>
     try {
-      for (let work = copies.prepare(); work !== undefined; work = copies.prepare()) await work
-      if (!copies.canTake()) throw new CopyError(new Error('canSnapshot returned false'))
-      taking = copies.take(meta)
+      for (let work = temporary.prepare(); work !== undefined; work = temporary.prepare())
+        await work
+      if (!temporary.canTake())
+        throw new DiscardedSnapshotError(new Error('canSnapshot returned false'))
+      taking = temporary.take(meta)
     } finally {
       this.#resume()
     }
     try {
-      return await this.#store(meta, taking, { isOwnCopy: true })
+      return await this.#store(meta, taking, { isOwn: true })
     } catch (error) {
-      // The previous copy is kept if possible, because its reader may not have opened it yet.
-      if (!(error instanceof CopyError && isDiskFull(error) && this.#stored !== null)) throw error
+      // The previous snapshot is kept if possible, because its reader may not have opened it yet.
+      if (!(error instanceof DiscardedSnapshotError && isDiskFull(error) && this.#stored !== null))
+        throw error
       await this.#discard()
       throw Object.assign(error, { canRetryNow: true })
     }
@@ -164,12 +167,12 @@ class SyncedState implements StateSnapshots {
     after: number,
   ): Promise<SnapshotInterval> {
     if (this.isDisposable) await this.#discard()
-    const writing = this.#parts.copies.write(meta, chunks, after)
-    return await this.#store(meta, writing, { isOwnCopy: false })
+    const writing = this.#parts.temporary.write(meta, chunks, after)
+    return await this.#store(meta, writing, { isOwn: false })
   }
 
   dropUnfinished(): Promise<void> {
-    return this.#parts.copies.dropUnfinished()
+    return this.#parts.temporary.dropUnfinished()
   }
 
   base(): null {
@@ -177,10 +180,10 @@ class SyncedState implements StateSnapshots {
   }
 
   async read(): Promise<StoredSnapshot | null> {
-    const reading = this.#parts.copies.read()
+    const reading = this.#parts.temporary.read()
     if (!this.isDisposable) return await reading
-    const copy = this.#stored
-    const fail = (cause: unknown): never => this.#failRead(copy, cause)
+    const meta = this.#stored
+    const fail = (cause: unknown): never => this.#failRead(meta, cause)
     const snapshot = await reading.catch(fail)
     return (
       snapshot && {
@@ -195,20 +198,20 @@ class SyncedState implements StateSnapshots {
     const meta = this.#stored
     assert(meta !== null, 'the snapshot that replaces the log is stored')
     this.#commandIndex = 0
-    const durableIndex = await this.#parts.copies.restore()
+    const durableIndex = await this.#parts.temporary.restore()
     await this.sync(meta)
     return durableIndex
   }
 
-  #failRead(copy: SnapshotMeta | null, cause: unknown): never {
+  #failRead(meta: SnapshotMeta | null, cause: unknown): never {
     const { lifetime, report } = this.#parts
     if (lifetime.signal.aborted) throw cause
     // The storage's own message may advise replacing the member.
     const reason = (cause as { code?: unknown } | null)?.code ?? cause
     const message =
-      `the temporary copy of the database cannot be read (${String(reason)}). No data is lost, and ` +
-      'the node copies its database again when needed. If this recurs, check the disk'
-    if (copy === this.#stored) this.#isLost = true
+      `the temporary snapshot of the database cannot be read (${String(reason)}). No data is lost, and ` +
+      'the node takes another when needed. If this recurs, check the disk'
+    if (meta === this.#stored) this.#isLost = true
     report(message, 'SNAPSHOT_FAILED')
     throw new RaftError('UNAVAILABLE', message, { cause })
   }
@@ -216,11 +219,11 @@ class SyncedState implements StateSnapshots {
   async #store(
     meta: SnapshotMeta,
     writing: Promise<SnapshotInterval>,
-    { isOwnCopy }: { readonly isOwnCopy: boolean },
+    { isOwn }: { readonly isOwn: boolean },
   ): Promise<SnapshotInterval> {
     const interval = await writing
     this.#stored = meta
-    this.#isOwnCopy = isOwnCopy
+    this.#isOwn = isOwn
     this.#isLost = false
     return interval
   }
@@ -228,7 +231,7 @@ class SyncedState implements StateSnapshots {
   /** Frees the space of a snapshot that a sync point covers, so that the next one needs no more. */
   async #discard(): Promise<void> {
     this.#stored = null
-    await this.#parts.copies.discard()
+    await this.#parts.temporary.discard()
   }
 
   /** Pauses commands until `#resume` is called. */

@@ -109,11 +109,11 @@ export class ProgressWarnings {
     if (isDiskStalled(state)) return 'disk'
     if (applier.isRestoring) return 'restore'
     // A large snapshot takes long, and a stalled one has its own warning.
-    const isCopying = snapshots.isReadingState
+    const isTakingSnapshot = snapshots.isReadingState
     // Under overload, each call of `apply` takes seconds.
     const { electionTicks, tickMs } = state.options
     const maxTicks = isBacklogged(state) ? STALL_MS / 2 / tickMs : electionTicks
-    if (state.unappliedTicks >= maxTicks && !isCopying) return 'apply'
+    if (state.unappliedTicks >= maxTicks && !isTakingSnapshot) return 'apply'
     if (isBacklogged(state)) return 'backlog'
     // For groups, the transport reports each lost process once.
     if (isGroup) return null

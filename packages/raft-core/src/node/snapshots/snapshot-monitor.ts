@@ -2,15 +2,15 @@ import type { NodeOptions } from '../../options.ts'
 import type { Warn } from '../../warnings.ts'
 import type { StateReader } from './state-reader.ts'
 
-/** A copy is reported if the state machine produces no data for this many election timeouts. */
+/** A snapshot is reported if the state machine produces no data for this many election timeouts. */
 const STALL_TIMEOUTS = 30
-/** Limits how far the patience with a stalled copy grows: to about an hour, by default. */
+/** Limits how far the patience with a stalled snapshot grows: to about an hour, by default. */
 const MAX_DOUBLINGS = 7
 
 type Options = Pick<NodeOptions, 'electionTicks' | 'tickMs'>
 
-/** Reports copies of the state that fail or stall, until one succeeds. */
-export class CopyMonitor {
+/** Reports snapshots that fail or stall, until one succeeds. */
+export class SnapshotMonitor {
   /** Why the node cannot take snapshots, or null. */
   failure: string | null = null
   readonly #options: Options
@@ -23,7 +23,7 @@ export class CopyMonitor {
   }
 
   /**
-   * Abandons a stalled copy only if it blocks other work, and waits twice as long the next time,
+   * Abandons a stalled snapshot only if it blocks other work, and waits twice as long the next time,
    * because an engine may work for a long time before its first chunk.
    */
   tick(reader: StateReader, isBlocking: () => boolean): void {

@@ -1,5 +1,5 @@
 /**
- * Makes `instanceof` work across duplicate copies of a class. A program can load a package more
+ * Makes `instanceof` work for the classes of a duplicate package. A program can load a package more
  * than once, through different libraries, bundles or module formats.
  *
  * Instances are branded with a global symbol, so `name` must never change. A subclass inherits the
