@@ -1,12 +1,14 @@
 /** Temporary projects for compiling and running documentation examples. */
+import { execFile } from 'node:child_process'
 import { existsSync, readFileSync } from 'node:fs'
-import { mkdir, mkdtemp, rm, symlink } from 'node:fs/promises'
+import { mkdir, mkdtemp, rm, symlink, writeFile } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { dirname, join } from 'node:path'
 import { fileURLToPath } from 'node:url'
+import { promisify } from 'node:util'
 import { expect, onTestFinished } from 'vitest'
 import { libraries } from '../libraries.js'
-import { findInstallLines } from '../markdown.js'
+import { findBlocks, findInstallLines } from '../markdown.js'
 
 export const root: string = fileURLToPath(new URL('../../..', import.meta.url))
 export const folders: ReadonlyMap<string, string> = new Map<string, string>(
@@ -36,6 +38,26 @@ export async function projectWith(names: Iterable<string>): Promise<string> {
     await symlink(folder, link, 'junction')
   }
   return project
+}
+
+/**
+ * Compiles the modules of some pages in a new project. A module is a code block that starts with
+ * `// NAME.mts`. One that starts with `// NAME.mts, with VARIANT` replaces it if `variant` matches.
+ */
+export async function compileModules(pages: readonly string[], variant?: string): Promise<string> {
+  const text = pages.map(readPage).join('\n')
+  const cwd = await projectWith([...installedBy(text), '@types/node'])
+  const files = new Set<string>()
+  for (const code of findBlocks(text, ['ts'])) {
+    const [, file = '', own] = /^\/\/ (\w+\.mts)(?:, with (.+))?\n/.exec(code) ?? []
+    if (own !== undefined && own !== variant) continue
+    files.add(file)
+    await writeFile(join(cwd, file), code)
+  }
+  const flags = '--strict --module nodenext --target es2022 --types node'.split(' ')
+  const args = [...flags, '--rewriteRelativeImportExtensions', ...files]
+  await promisify(execFile)(join(root, 'node_modules/.bin/tsc'), args, { cwd })
+  return cwd
 }
 
 /** Reads the pages whose modules a page imports. It links to them with the module's file name. */

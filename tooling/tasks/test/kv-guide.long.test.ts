@@ -7,8 +7,7 @@ import { promisify } from 'node:util'
 import { freeAddresses, freePorts } from '@coracle/tooling-test-support'
 import { certify } from '@coracle/tooling-test-support/certificates'
 import { expect, onTestFinished, test } from 'vitest'
-import { findBlocks } from '../markdown.js'
-import { installedBy, projectWith, readPage, root } from './example-projects.ts'
+import { compileModules } from './example-projects.ts'
 
 const run = promisify(execFile)
 /** A signal that has only weak listeners would be collected, and never abort. */
@@ -20,17 +19,8 @@ const COLLECT_GARBAGE = [
 const PATIENCE = { timeout: 90_000, interval: 200 }
 
 /** Compiles the guide's files. The second version of `data.mts` stores the log in LevelDB. */
-async function compileService(storage: 'file' | 'LevelDB'): Promise<string> {
-  const page = readPage('apps/docs/operate/key-value-store.md')
-  const cwd = await projectWith([...installedBy(page), '@types/node'])
-  for (const code of findBlocks(page, ['ts'])) {
-    const [, file = '', variant] = /^\/\/ (\w+\.mts)(?:, with (\w+))?\n/.exec(code) ?? []
-    if (variant === undefined || variant === storage) await writeFile(join(cwd, file), code)
-  }
-  const flags = '--strict --module nodenext --target es2022 --types node'.split(' ')
-  const files = ['--rewriteRelativeImportExtensions', 'service.mts', 'rescue.mts']
-  await run(join(root, 'node_modules/.bin/tsc'), [...flags, ...files], { cwd })
-  return cwd
+function compileService(storage: 'file' | 'LevelDB'): Promise<string> {
+  return compileModules(['apps/docs/operate/key-value-store.md'], storage)
 }
 
 interface Pair {

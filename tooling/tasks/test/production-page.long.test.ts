@@ -7,31 +7,22 @@ import { promisify } from 'node:util'
 import { freeAddresses, freePorts } from '@coracle/tooling-test-support'
 import { type Certified, certify } from '@coracle/tooling-test-support/certificates'
 import { expect, onTestFinished, test } from 'vitest'
-import { findBlocks } from '../markdown.js'
-import { installedBy, projectWith, readPage, root } from './example-projects.ts'
+import { compileModules } from './example-projects.ts'
 
 const run = promisify(execFile)
 const PATIENCE = { timeout: 90_000, interval: 200 }
-
-async function compileProgram(): Promise<string> {
-  const page = readPage('apps/docs/operate/production.md')
-  const cwd = await projectWith([...installedBy(page), '@types/node'])
-  for (const code of findBlocks(page, ['ts']))
-    await writeFile(join(cwd, /^\/\/ (\w+\.mts)\n/.exec(code)![1]!), code)
-  const flags = '--strict --module nodenext --target es2022 --types node'.split(' ')
-  const files = ['--rewriteRelativeImportExtensions', 'member.mts', 'restore.mts']
-  await run(join(root, 'node_modules/.bin/tsc'), [...flags, ...files], { cwd })
-  return cwd
-}
+const PAGES = ['apps/docs/operate/production.md', 'apps/docs/operate/key-value-store.md']
 
 async function createMachines() {
-  const project = await compileProgram()
+  const project = await compileModules(PAGES, 'the core packages')
   const [addresses, ports] = [await freeAddresses(3), await freePorts(3)]
   const machines = addresses.map((address, at) => {
     const cwd = join(project, `machine-${at}`)
     const env = (): NodeJS.ProcessEnv => ({
       ID: machine.id,
       MEMBERS: machines.map((each) => `${each.id}=${each.address}`).join(),
+      ADDRESS: address,
+      FOUNDERS: addresses.join(),
       PORT: `${ports[at]}`,
     })
     const machine = {
@@ -40,9 +31,10 @@ async function createMachines() {
       cwd,
       stderr: '',
       stop: (_signal: NodeJS.Signals): Promise<unknown[]> => Promise.resolve([]),
+      start: (...flags: string[]) => machine.spawn('../member.mjs', ...flags),
       /** Resolves with the exit code and the signal. */
-      start(...flags: string[]): Promise<unknown[]> {
-        const child = spawn(process.execPath, ['../member.mjs', ...flags], { cwd, env: env() })
+      spawn(...args: string[]): Promise<unknown[]> {
+        const child = spawn(process.execPath, args, { cwd, env: env() })
         child.stderr.on('data', (text) => (machine.stderr += text))
         const exited = once(child, 'close')
         machine.stop = (signal) => (child.kill(signal), exited)
@@ -136,3 +128,30 @@ test(
     expect(await a.call('GET', '/metrics')).toMatch(/^coracle_raft_voters 3$/m)
   },
 )
+
+test('the data directories start under cluster', { timeout: 400_000 }, async () => {
+  const machines = await createMachines()
+  const [a, b, c] = [machines[0]!, machines[1]!, machines[2]!]
+  const identity = certify('kv', '127.0.0.1')
+  for (const machine of machines) await machine.install(identity, identity.cert)
+  const runs = machines.map((machine) => machine.start('--first-start'))
+  for (const machine of machines) await machine.responds('GET', '/ready', 'ready')
+  await a.responds('POST', '/value?key=app/flags/before&value=on', 'stored')
+  for (const machine of machines) await machine.stop('SIGTERM')
+
+  const hasFlag = (machine: typeof a, name: string) =>
+    expect.poll(() => machine.call('GET', '/'), PATIENCE).toContain(`app/flags/${name}`)
+  runs.push(...machines.map((machine) => machine.spawn('../service.mjs')))
+  await b.responds('PUT', '/flags/after', 'saved\n')
+  for (const machine of machines)
+    for (const name of ['before', 'after']) await hasFlag(machine, name)
+
+  // From now on, a lost disk needs no operator.
+  await c.stop('SIGKILL')
+  await c.wipe()
+  runs.push(c.spawn('../service.mjs'))
+  await hasFlag(c, 'before')
+  await expect.poll(() => c.call('GET', '/metrics'), PATIENCE).toMatch(/^\S*tolerance\S* 1$/m)
+  await a.stop('SIGKILL')
+  await c.responds('PUT', '/flags/replaced', 'saved\n')
+})
