@@ -9,7 +9,7 @@ import { bindContext } from './async-context.ts'
 export interface LogEvent {
   /** The severity. `warn` and `error` events may require operator action. */
   readonly level: 'info' | 'warn' | 'error'
-  /** The event type, such as `waiting`. See the README for all event types. */
+  /** The event type, such as `waiting`. The README of `@coracle/cluster` lists the types. */
   readonly type: string
   readonly message: string
   /** Event details as key-value pairs, for structured logging. */
