@@ -11,8 +11,9 @@ export default defineConfig(({ mode }) => ({
     globalSetup: './tooling/vitest/global-setup.js',
     // A test that starts the built server does not import its sources.
     forceRerunTriggers: [...configDefaults.forceRerunTriggers, '**/apps/kv-server/src/**'],
-    // A file spends about a third of its time waiting, for a disk or for an election.
-    maxWorkers: availableParallelism() + 1,
+    // A long test spends about a third of its time waiting, for a disk or for an election. The quick
+    // tests wait less, and each further process would load and optimize the same code again.
+    maxWorkers: availableParallelism() + (mode === 'quick' ? 0 : 1),
     sequence: { sequencer: PackageSequencer },
     reporters: [['default', { summary: false }], './tooling/vitest/summary-reporter.js'],
     // Output of tests that pass is noise.

@@ -5,7 +5,7 @@ import { HOST, TRANSPORTS } from '@coracle/demo-kit'
 import { sharedLevelStorage } from '@coracle/storage-level'
 import { eventually, freePorts, REAL_TICKS } from '@coracle/tooling-test-support'
 import { captureWarnings } from '@coracle/tooling-test-support/warnings'
-import { longTest } from '@coracle/tooling-vitest/long'
+import { longTest, sample } from '@coracle/tooling-vitest/long'
 import { expect, onTestFinished, test } from 'vitest'
 import { forwarder } from '../src/forward.ts'
 import { CATALOG, Rooms } from '../src/rooms.ts'
@@ -98,7 +98,7 @@ test('a deletion affects all processes, and is permanent', async () => {
   }
 })
 
-test.each([true, false])(
+test.each(sample([true, false]))(
   'a drained process forwards requests, and can be refilled (initial catalog: %s)',
   async (hasCatalog) => {
     const cluster = await startCluster(1, { hasCatalog })

@@ -1,3 +1,4 @@
+import { longTest } from '@coracle/tooling-vitest/long'
 import { expect, test } from 'vitest'
 import { Clients } from '../src/replicas/clients.ts'
 import { Fleet } from '../src/replicas/fleet.ts'
@@ -7,7 +8,7 @@ import { drawBuggyRolloutPlan, ELECTION_MS } from '../src/replicas/plan.ts'
 import { simulateReplicas } from '../src/replicas/simulate.ts'
 import { World } from '../src/replicas/world.ts'
 
-test('Clients.finish() waits until a removed member has been replaced', async () => {
+longTest('Clients.finish() waits until a removed member has been replaced', async () => {
   const world = new World(2, 0)
   const ledger = new Ledger(world)
   const fleet = new Fleet(world, ledger)

@@ -4,6 +4,7 @@ import { fromBigInt } from '@coracle/etcd-protocol'
 import type { Event } from '@coracle/etcd-protocol/wire'
 import type { AuthState, KvStateMachine } from '@coracle/kv-state-machine'
 import { until } from '@coracle/tooling-test-support'
+import { longTest } from '@coracle/tooling-vitest/long'
 import { expect, onTestFinished, test, vi } from 'vitest'
 import { type ArchiveFile, parseName } from '../src/archive/names.ts'
 import { openArchive } from '../src/archive/open.ts'
@@ -107,7 +108,7 @@ test('a point-in-time restore includes only writes up to that time', async () =>
   expect(await failureOf({ from, at: at('09:59') })).toMatchObject({ code: 'NOT_FOUND' })
 })
 
-test('warns when restoring to a time at which no agent was running', async () => {
+longTest('warns when restoring to a time at which no agent was running', async () => {
   const setTime = useFakeDate()
   const { client, to: from, agent } = await newBackedUp()
   await agent.close()
@@ -120,7 +121,7 @@ test('warns when restoring to a time at which no agent was running', async () =>
   expect(state.warnings).toEqual([expect.stringContaining('was behind')])
 })
 
-test('warns if the target time is ambiguous because the clock moved backwards', async () => {
+longTest('warns if the target time is ambiguous because the clock moved backwards', async () => {
   const setTime = useFakeDate()
   const { client, to: from } = await newBackedUp()
   for (const time of ['10:10', '10:30', '10:15', '10:40']) {
@@ -135,18 +136,21 @@ test('warns if the target time is ambiguous because the clock moved backwards', 
     )
 })
 
-test('warns about a backward clock jump that happened before the last full backup', async () => {
-  const setTime = useFakeDate()
-  const { client, to: from, agent } = await newBackedUp()
-  for (const time of ['10:30', '10:15', '10:40']) {
-    setTime(time)
-    await saved(client)
-  }
-  await requestFullBackup(client)
-  await agent.close()
-  const { warnings } = await describeState({ from, at: at('10:20') })
-  expect(warnings).toContainEqual(expect.stringContaining('was set back'))
-})
+longTest(
+  'warns about a backward clock jump that happened before the last full backup',
+  async () => {
+    const setTime = useFakeDate()
+    const { client, to: from, agent } = await newBackedUp()
+    for (const time of ['10:30', '10:15', '10:40']) {
+      setTime(time)
+      await saved(client)
+    }
+    await requestFullBackup(client)
+    await agent.close()
+    const { warnings } = await describeState({ from, at: at('10:20') })
+    expect(warnings).toContainEqual(expect.stringContaining('was set back'))
+  },
+)
 
 test.for<[string, (path: string) => Promise<void>]>([
   ['missing', (path) => rm(path)],
@@ -173,7 +177,7 @@ test.for<[string, (path: string) => Promise<void>]>([
   })
 })
 
-test('detects a missing change file even if no revisions are missing', async () => {
+longTest('detects a missing change file even if no revisions are missing', async () => {
   const { client, to: from, agent } = await newBackedUp()
   const revision = await saved(client)
   await agent.close()
@@ -229,7 +233,7 @@ async function writeOverlap(
   await archive.write({ ...last, after: files[0]!.after }, { header: read[0]!.header, body }, NEVER)
 }
 
-test('restores user and lease changes when change files overlap', async () => {
+longTest('restores user and lease changes when change files overlap', async () => {
   const { client, to: from, agent } = await newBackedUp()
   const [ended, reused] = [await client.leases.grant(500), await client.leases.grant(600)]
   const untilSaved = (...ttls: number[]) =>
@@ -306,7 +310,7 @@ test.for(['agree', 'disagree'])(
   },
 )
 
-test("reports unrelated files and other clusters' backups in the archive", async () => {
+longTest("reports unrelated files and other clusters' backups in the archive", async () => {
   const [own, other] = [await newArchive(), await createArchive()]
   const [timeline, foreign] = [dirname(own.middle), dirname(other.middle)]
   await writeFile(join(own.from, 'notes.txt'), '')

@@ -6,6 +6,8 @@ import { ClientError, Code, type EtcdClient } from '@coracle/etcd-client'
 import { ENVIRONMENT, type Environment } from '@coracle/etcd-client/carrier'
 import { startProgram } from '@coracle/tooling-processes/program'
 import { FROM_SOURCES, until } from '@coracle/tooling-test-support'
+import { captureWarnings } from '@coracle/tooling-test-support/warnings'
+import { longTest } from '@coracle/tooling-vitest/long'
 import { afterAll, afterEach, beforeAll, beforeEach, describe, expect, test, vi } from 'vitest'
 import {
   coordination,
@@ -114,12 +116,12 @@ describe('lock', () => {
       tokens.push(token)
       await etcd.put('n', String(Number((await etcd.get('n'))?.text ?? 0) + 1))
     }
-    using warn = vi.spyOn(process, 'emitWarning')
+    using warnings = captureWarnings(/memory leak/)
     await Promise.all(Array.from({ length: 30 }, () => locks.lock('a', { signal }, increment)))
     expect((await etcd.get('n'))?.text).toBe('30')
     expect(tokens).toEqual([...new Set(tokens)].sort((a, b) => a - b))
     expect(getEventListeners(signal, 'abort')).toEqual([])
-    expect(warn).not.toHaveBeenCalled()
+    expect(warnings.messages).toEqual([])
   })
 
   test('grants the lock to calls from the same client in FIFO order', async () => {
@@ -284,7 +286,7 @@ describe('lock', () => {
     await expect(failing).rejects.toMatchObject({ code: 'LOCK_LOST', cause })
   })
 
-  test('rejects a write from a paused process whose lock has expired', async ({ skip }) => {
+  longTest('rejects a write from a paused process whose lock has expired', async ({ skip }) => {
     skip(process.platform === 'win32', 'Windows has no SIGSTOP')
     const fixture = join(import.meta.dirname, 'paused-holder.fixture.js')
     const holder = startProgram(process.execPath, [...FROM_SOURCES, fixture, server.addresses[0]!])

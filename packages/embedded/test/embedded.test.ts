@@ -101,7 +101,7 @@ test('compacts history even if uptime never reaches the retention period', async
   expect((await client.get('a', { revision: revision + 1 }))?.text).toBe('2')
 })
 
-test('forwards status requests to peers, and recovers from quorum loss', async () => {
+longTest('forwards status requests to peers, and recovers from quorum loss', async () => {
   const founders = await freeAddresses(2)
   const locations = [await newDirectory(), await newDirectory()]
   const options = founders.map((address, at) => ({
@@ -124,7 +124,7 @@ test('forwards status requests to peers, and recovers from quorum loss', async (
   expect(await listKeys(await start({ location: locations[0]! }))).toEqual(['a', 'b'])
 })
 
-test('a learner serves both in-process and network clients', async () => {
+longTest('a learner serves both in-process and network clients', async () => {
   const { learner } = await startWithLearner({ listenClients: ['127.0.0.1:0'] })
   const { client, member, addresses } = learner
   expect(member.node.status().membership.learners).toEqual([member.node.id])

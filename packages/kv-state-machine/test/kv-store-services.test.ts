@@ -2,6 +2,7 @@ import { getEventListeners, once } from 'node:events'
 import { inspect } from 'node:util'
 import { RaftError } from '@coracle/raft-core'
 import { until, virtualWorld } from '@coracle/test-clock'
+import { longTest } from '@coracle/tooling-vitest/long'
 import { describe, expect, onTestFinished, test, vi } from 'vitest'
 import {
   KvError,
@@ -289,7 +290,7 @@ describe('a mirror', () => {
     expect(warn).not.toHaveBeenCalled()
   })
 
-  test('never shows part of a revision that takes several event-loop iterations', async () => {
+  longTest('never shows part of a revision that takes several event-loop iterations', async () => {
     const { kv } = await startCluster()
     const keys = Array.from({ length: 700 }, (_, n) => `${n}`)
     for (const group of 'abc')
@@ -477,7 +478,7 @@ describe('watches', () => {
     expect(() => kv.watch('key')).toThrow('the store is closed')
   })
 
-  test('a bulk delete is delivered over several event-loop iterations', async () => {
+  longTest('a bulk delete is delivered over several event-loop iterations', async () => {
     const { kv } = await startCluster()
     for (let n = 0; n < 5; n++)
       await putAll(

@@ -1,3 +1,4 @@
+import { longTest } from '@coracle/tooling-vitest/long'
 import { describe, expect, test } from 'vitest'
 import { kvStateMachine, type KvStateMachine, type KvStateMachineOptions } from '../src/index.ts'
 import { applyCompact, applyDelete, applyPut, applyTxn, op } from './requests.ts'
@@ -539,5 +540,6 @@ describe('progress notifications', () => {
   })
 })
 
-test('watch guarantees hold in a fixed sample of random histories', () =>
-  checkWatchModel({ numRuns: 25, seed: 1 }))
+longTest('watch guarantees hold in a fixed sample of random histories', () =>
+  checkWatchModel({ numRuns: 25, seed: 1 }),
+)

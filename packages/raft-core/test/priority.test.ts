@@ -198,7 +198,7 @@ describe('leadership transfer backoff', () => {
     expect(crashAndReturn(cluster)).toBe(5)
   })
 
-  test('the backoff resets after the target node has been down for a long time', () => {
+  longTest('the backoff resets after the target node has been down for a long time', () => {
     const cluster = ledByA({ a: 2, b: 1, c: 1 })
     crashAndReturn(cluster)
     cluster.crash('a')

@@ -65,15 +65,19 @@ async function damageSnapshot({ location }: Disk): Promise<void> {
 
 export function testConformance({
   quick = false,
+  titles = /^/,
   ...options
 }: {
   quick?: boolean
+  titles?: RegExp
   fsync: boolean
   blocking: boolean
   sizes: typeof SEGMENT_SIZES
 }): void {
   storageConformance<Disk>({
-    test,
+    test(title, run) {
+      if (titles.test(title)) test(title, run)
+    },
     quick,
     createDisk,
     createSmallDisk,

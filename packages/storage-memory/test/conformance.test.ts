@@ -1,8 +1,9 @@
 import { storageConformance } from '@coracle/raft-core/conformance'
+import { longDescribe } from '@coracle/tooling-vitest/long'
 import { describe, test } from 'vitest'
 import { memoryDisk } from '../src/index.ts'
 
-describe('a memory disk with immediate sync', () => {
+longDescribe('a memory disk with immediate sync', () => {
   storageConformance({
     test,
     createDisk: async () => memoryDisk(),

@@ -9,7 +9,7 @@ import { grpcTransport } from '../src/index.ts'
 
 /** These tests transfer megabytes or take seconds. */
 const LONG =
-  /large batches|same sender|large message|queue is full|full queue|largest command|20 MiB|receiver is (slow|pausing)|modify snapshot chunks|backpressure|three Raft|data slowly/
+  /large batches|same sender|large message|queue is full|full queue|largest command|20 MiB|receiver is (slow|pausing)|modify snapshot chunks|backpressure|three Raft|data slowly|two peers|connection (stalls|stops delivering)/
 /** These tests only wait for real keepalive timeouts, so they can wait at the same time. */
 const WAITING = /connection (stalls|stops delivering)/
 

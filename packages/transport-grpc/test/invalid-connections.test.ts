@@ -2,6 +2,7 @@ import type { OpenSnapshot } from '@coracle/raft-core'
 import { encodeMessage } from '@coracle/raft-core/codec'
 import { refusals, expectReachable } from '@coracle/test-transport'
 import { startSlowProxy, until } from '@coracle/tooling-test-support'
+import { longTest, sample } from '@coracle/tooling-vitest/long'
 import {
   Client,
   credentials,
@@ -149,7 +150,7 @@ describe('malformed input', () => {
   const samples = (count: number): Uint8Array[][] =>
     fc.sample(fc.array(piece, { minLength: 1, maxLength: 5 }), count)
 
-  test('closes connections that send random bytes, without throwing', async () => {
+  longTest('closes connections that send random bytes, without throwing', async () => {
     const node = await startNode('b', { keepaliveMs: 50 })
     await Promise.all(
       samples(100).map(async (pieces, at) => {
@@ -167,7 +168,7 @@ describe('malformed input', () => {
     await expectReachable(node, startNode)
   })
 
-  test.each(PURPOSES)(
+  test.each(sample(PURPOSES))(
     'terminates a %s call that sends invalid frames after the handshake',
     async (purpose) => {
       const node = await startNode('b')

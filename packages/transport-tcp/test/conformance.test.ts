@@ -10,7 +10,7 @@ import { tcpTransport } from '../src/index.ts'
 
 /** These tests transfer megabytes. */
 const LONG =
-  /large batches|same sender|backpressure|largest command|20 MiB|receiver is slow|data slowly/
+  /large batches|same sender|backpressure|largest command|20 MiB|receiver is (slow|pausing)|three Raft|data slowly/
 /** These tests only wait for real keepalive timeouts, so they can wait at the same time. */
 const WAITING = /keepalive timeout|maxConnections is low|connection (stalls|stops delivering)/
 

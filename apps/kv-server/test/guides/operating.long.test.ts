@@ -170,7 +170,7 @@ test('the monitoring guide documents every alert', () => {
 test.runIf(isInstalled('promtool'))('the alerting rules pass their promtool tests', async () => {
   await cp(ALERTS, join(directory, 'alerts.yml'))
   await writeFile(join(directory, 'prometheus.yml'), blocksOf('operate/monitoring', 'yaml'))
-  expect(await shell(blocksOf('operate/monitoring')[0]!, directory)).toContain('16 rules found')
+  expect(await shell(blocksOf('operate/monitoring')[0]!, directory)).toContain('17 rules found')
   expect(await shell('promtool test rules alerts.test.yml', import.meta.dirname)).toContain(
     'SUCCESS',
   )

@@ -137,7 +137,7 @@ describe('error responses', () => {
     expect(JSON.parse(answer.body)).toMatchObject({ code: 12, message: 'Method Not Allowed' })
   })
 
-  test('rejects a body that exceeds the etcd or gRPC size limit', async () => {
+  longTest('rejects a body that exceeds the etcd or gRPC size limit', async () => {
     // Just above the limit. Unread data would cause a reset, on which Windows discards the response.
     const key = 'A'.repeat(4 << 20)
     for (const [path, body] of [

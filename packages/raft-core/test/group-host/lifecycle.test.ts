@@ -171,17 +171,22 @@ describe('create', () => {
     expect(await hosts.read('c', 'room')).toEqual([])
   })
 
-  test('after a long partition, promptly skips the generation of a failed restore', async () => {
-    const hosts = await Hosts.start('abc')
-    await expect(hosts.at('a').restore('room', (async function* () {})())).rejects.toThrow('backup')
-    hosts.network.partition('c')
-    await hosts.at('c').create('room', ['a', 'c'])
-    await pass(100_000)
-    hosts.network.heal()
-    await pass(20_000)
-    await hosts.write('c', 'room', 'first')
-    expect([await hosts.voters('a', 'room'), hosts.warnings]).toEqual(['a~1,c~1', []])
-  })
+  longTest(
+    'after a long partition, promptly skips the generation of a failed restore',
+    async () => {
+      const hosts = await Hosts.start('abc')
+      await expect(hosts.at('a').restore('room', (async function* () {})())).rejects.toThrow(
+        'backup',
+      )
+      hosts.network.partition('c')
+      await hosts.at('c').create('room', ['a', 'c'])
+      await pass(100_000)
+      hosts.network.heal()
+      await pass(20_000)
+      await hosts.write('c', 'room', 'first')
+      expect([await hosts.voters('a', 'room'), hosts.warnings]).toEqual(['a~1,c~1', []])
+    },
+  )
 
   test('asks for another call if a replica with a used generation cannot be replaced', async () => {
     let failures = 0
@@ -561,7 +566,7 @@ test.each([
   expect(await hosts.read('a', 'room')).toEqual(['first'])
 })
 
-test('a restarted host serves a requested group before it has started the others', async () => {
+longTest('a restarted host serves a requested group before it has started the others', async () => {
   const hosts = await Hosts.start('a')
   for (let group = 0; group < 100; group++) await hosts.at('a').create(`${group}`, ['a'])
   await hosts.stop('a')

@@ -1,5 +1,5 @@
 /** Without requests, background work ends. Every group is then complete, or the status names it. */
-import { longTest, sample } from '@coracle/tooling-vitest/long'
+import { longDescribe, longTest, sample } from '@coracle/tooling-vitest/long'
 import { describe, expect, test } from 'vitest'
 import type { GroupHostOptions } from '../../src/group-host/index.ts'
 import { formatMetrics } from '../../src/index.ts'
@@ -53,7 +53,7 @@ const commandsOn = (hosts: Hosts, id: string, name: string) =>
     .groups.get(name)
     ?.disk?.entries.filter(({ type }) => type === 'command').length
 
-describe('the members stop loading each other', () => {
+longDescribe('the members stop loading each other', () => {
   test.each(sample([3_000, 70_000]))('if a load takes %i ms', async (delayMs) => {
     const { hosts, loads, expectRest } = await startGroups(['room'])
     loads.delayMs = () => delayMs
@@ -73,7 +73,7 @@ describe('the members stop loading each other', () => {
     await until(() => hosts.at(id).status().unloaded === 1)
   })
 
-  longTest('if three followers are unloaded at different times', async () => {
+  test('if three followers are unloaded at different times', async () => {
     const ids = [...ABC, 'd']
     const { hosts, loads, expectRest } = await startGroups(['room'], UNLOAD, ids)
     const holds = await Promise.all(ids.map(async (id) => (await hosts.at(id).hold('room'))!))
@@ -91,7 +91,7 @@ describe('the members stop loading each other', () => {
     await expectRest()
   })
 
-  longTest('although other groups wait for starts that hang', async () => {
+  test('although other groups wait for starts that hang', async () => {
     const names = ['1', '2', '3', '4', '5', '6']
     const { hosts, loads } = await startGroups(names, { ...UNLOAD, maxLoadedGroups: 1 })
     await hosts.at('a').create('healthy', ['a', 'b'])
@@ -109,7 +109,7 @@ describe('the members stop loading each other', () => {
     expect(count).toBe(2)
   })
 
-  longTest('if messages are still in flight when a replica is unloaded', async () => {
+  test('if messages are still in flight when a replica is unloaded', async () => {
     const names = ['1', '2', '3', '4', '5', '6']
     const { hosts, launch, expectRest } = await startGroups(['held', ...names], {
       ...UNLOAD,
@@ -180,7 +180,7 @@ describe('if a member has another group of the same name', () => {
     expect(await hosts.read('c', 'room')).toEqual(['first'])
   })
 
-  test('it joins without a request once its own group has moved away', async () => {
+  longTest('it joins without a request once its own group has moved away', async () => {
     const { hosts } = await startConflict('c~1', {}, [...ABC, 'd'])
     await hosts.at('c').move('room', { from: 'c', to: 'd' })
     await pass(5_000)
@@ -224,7 +224,7 @@ test('a new replica catches up if it can start only after the others were unload
   expect(commandsOn(hosts, 'c', 'room')).toBe(1)
 })
 
-describe('the status names an unloaded group', () => {
+longDescribe('the status names an unloaded group', () => {
   test('as degraded without a member, and as leaderless without a majority', async () => {
     const { hosts, expectRest } = await startGroups(['room'])
     await hosts.stop('c')
@@ -260,16 +260,19 @@ describe('the status names an unloaded group', () => {
 })
 
 describe('a rebuild', () => {
-  test('starts although the only intact replica is unloaded, and rests while a process is down', async () => {
-    const { hosts, loads, launch, expectRest, isReady } = await startGroups(['room'])
-    await hosts.stop('bc')
-    await launch('b', { allowRollback: 'first' })
-    await expectRest()
-    loads.delayMs = () => 700
-    await launch('c', { allowRollback: 'first' })
-    await until(isReady)
-    expect(await hosts.voters('c', 'room')).toBe('a,b~1,c~1')
-  })
+  longTest(
+    'starts although the only intact replica is unloaded, and rests while a process is down',
+    async () => {
+      const { hosts, loads, launch, expectRest, isReady } = await startGroups(['room'])
+      await hosts.stop('bc')
+      await launch('b', { allowRollback: 'first' })
+      await expectRest()
+      loads.delayMs = () => 700
+      await launch('c', { allowRollback: 'first' })
+      await until(isReady)
+      expect(await hosts.voters('c', 'room')).toBe('a,b~1,c~1')
+    },
+  )
 
   test('backs off while the recovered group that replaces an old copy has no quorum', async () => {
     const { hosts, loads, launch } = await startGroups(['room'])

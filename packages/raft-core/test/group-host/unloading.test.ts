@@ -63,23 +63,26 @@ longTest('an unloaded group does not start after a restart, a failure or a parti
   expect(starts).toEqual([])
 })
 
-test('the status counts an unloaded group that lacks a member, but not a routine load', async () => {
-  const { hosts, loaded } = await startUnloaded()
-  const problems = (id: string): number => {
-    const { starting, leaderless, degraded } = hosts.at(id).status()
-    return starting + leaderless.length + degraded
-  }
-  const writing = hosts.write('a', 'room', 'second')
-  for (let step = 0; step < 30; step++)
-    await pass(0.5).then(() => expect(ABC.map(problems)).toEqual([0, 0, 0]))
-  await writing
-  await until(() => loaded() === '')
-  await hosts.stop('c')
-  await pass(10)
-  expect(problems('a')).toBe(1)
-  hosts.keepPeers('ab')
-  expect(hosts.at('a').status()).toMatchObject({ degraded: 1, peers: [{ state: 'up' }] })
-})
+longTest(
+  'the status counts an unloaded group that lacks a member, but not a routine load',
+  async () => {
+    const { hosts, loaded } = await startUnloaded()
+    const problems = (id: string): number => {
+      const { starting, leaderless, degraded } = hosts.at(id).status()
+      return starting + leaderless.length + degraded
+    }
+    const writing = hosts.write('a', 'room', 'second')
+    for (let step = 0; step < 30; step++)
+      await pass(0.5).then(() => expect(ABC.map(problems)).toEqual([0, 0, 0]))
+    await writing
+    await until(() => loaded() === '')
+    await hosts.stop('c')
+    await pass(10)
+    expect(problems('a')).toBe(1)
+    hosts.keepPeers('ab')
+    expect(hosts.at('a').status()).toMatchObject({ degraded: 1, peers: [{ state: 'up' }] })
+  },
+)
 
 test('the status shows no healthy moment before a process has caught up', async () => {
   const { hosts, launch } = await startUnloaded()
@@ -274,12 +277,12 @@ describe.each(
       return hosts
     }
 
-    test.each([false, true])('a write catches up (partition: %s)', async (isPartition) => {
+    test.each(sample([false, true]))('a write catches up (partition: %s)', async (isPartition) => {
       const hosts = await miss((each) => each.write('a', 'room', 'second'), isPartition)
       expect(entriesOn(hosts, 'c')).toEqual(entriesOn(hosts, 'a'))
     })
 
-    test.each([false, true])(
+    test.each(sample([false, true], 1))(
       'a deletion deletes its replica (partition: %s)',
       async (isPartition) => {
         const hosts = await miss((each) => each.at('a').delete('room'), isPartition)
@@ -307,17 +310,20 @@ test('a host that has missed the call `positions` does not load its groups for t
   expect(starts).toEqual([])
 })
 
-test('a replica whose other members were retired finds its group on other processes', async () => {
-  const { hosts, restart } = await startUnloaded('abcde')
-  await hosts.stop('c')
-  await hosts.at('a').move('room', { members: ['d', 'e'] })
-  await pass(15_000)
-  await hosts.stop('ab')
-  await restart('c')
-  hosts.keepPeers('cde')
-  await pass(5_000)
-  expect(hosts.storing('room')).toBe('de')
-})
+longTest(
+  'a replica whose other members were retired finds its group on other processes',
+  async () => {
+    const { hosts, restart } = await startUnloaded('abcde')
+    await hosts.stop('c')
+    await hosts.at('a').move('room', { members: ['d', 'e'] })
+    await pass(15_000)
+    await hosts.stop('ab')
+    await restart('c')
+    hosts.keepPeers('cde')
+    await pass(5_000)
+    expect(hosts.storing('room')).toBe('de')
+  },
+)
 
 longTest('the log that a load replays does not grow with the number of loads', async () => {
   const { hosts, loaded } = await startUnloaded()
@@ -350,7 +356,7 @@ describe('maxLoadedGroups', () => {
     return { hosts, running }
   }
 
-  test('bounds concurrent requests, and a backup of every group', async () => {
+  longTest('bounds concurrent requests, and a backup of every group', async () => {
     const { hosts, running } = await startLimited()
     await Promise.all(NAMES.map((name) => hosts.write('a', name, name)))
     for (const name of hosts.at('a').list()) {

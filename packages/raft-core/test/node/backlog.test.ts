@@ -313,14 +313,17 @@ describe('with a state machine that applies five commands per tick', () => {
     expect(statusOf(world, 'a').isBacklogged).toBeUndefined()
   })
 
-  test('an overloaded leader serves at that rate, and the other proposals have no effect', async () => {
-    await using world = await start(['a'])
-    const { a } = await run(world, 3 * TIMEOUT_TICKS, { a: 4 * PER_TICK })
-    expect(countOf(a, 'done')).toBeGreaterThan(0.9 * PER_TICK * 3 * TIMEOUT_TICKS)
-    expect(codesOf(a)).toEqual(new Set(['PROPOSAL_DROPPED']))
-    expect(unapplied(world, 'a')).toBeLessThanOrEqual((PER_TICK * TIMEOUT_TICKS) / 3)
-    expect(statusOf(world, 'a').role).toBe('leader')
-  })
+  longTest(
+    'an overloaded leader serves at that rate, and the other proposals have no effect',
+    async () => {
+      await using world = await start(['a'])
+      const { a } = await run(world, 3 * TIMEOUT_TICKS, { a: 4 * PER_TICK })
+      expect(countOf(a, 'done')).toBeGreaterThan(0.9 * PER_TICK * 3 * TIMEOUT_TICKS)
+      expect(codesOf(a)).toEqual(new Set(['PROPOSAL_DROPPED']))
+      expect(unapplied(world, 'a')).toBeLessThanOrEqual((PER_TICK * TIMEOUT_TICKS) / 3)
+      expect(statusOf(world, 'a').role).toBe('leader')
+    },
+  )
 
   longTest("the leader's own proposals do not starve forwarded or urgent ones", async () => {
     await using world = await start(['a'])

@@ -96,7 +96,7 @@ test('a node without groups receives no command or snapshot, and causes a warnin
   expect(a.warnings).toEqual([expect.stringContaining('runs a node without groups')])
 })
 
-test('flooding and failing groups cause no failure or election in another group', async () => {
+longTest('flooding and failing groups cause no failure or election in another group', async () => {
   const { a, b, events, startGroup } = createCluster(
     { maxInflightBytes: 200_000, maxQueuedBytes: 3 << 20 },
     throttle,
@@ -304,28 +304,31 @@ test('a new group does not wait for a process that has long been silent', async 
   expect(virtualTime().now() - startMs).toBeLessThan(1_000)
 })
 
-test('a busy group whose snapshot is replaced while it waits sends the latest one', async () => {
-  const { a, c, events, startGroup } = createCluster({}, throttle)
-  const options = (bytes: number) => ({
-    stateMachine: counter(bytes),
-    keepEntries: 0,
-    snapshotEntries: 2,
-  })
-  const sizes = { large: 200, busy: 1 }
-  for (const [group, bytes] of Object.entries(sizes)) {
-    await startGroup(group, () => options(bytes))
-    await c.stop(group)
-    for (let count = 0; count < 3; count++) await a.node(group).propose(COMMAND)
-  }
-  for (const [group, bytes] of Object.entries(sizes))
-    await c.start(group, options(bytes)).then(() => pass(500))
-  for (let count = 0; count < 24; count++)
-    await a
-      .node('busy')
-      .propose(COMMAND)
-      .then(() => pass(250))
-  expect(events.find(({ type }) => type === 'snapshot-installed')?.group).toBe('busy')
-})
+longTest(
+  'a busy group whose snapshot is replaced while it waits sends the latest one',
+  async () => {
+    const { a, c, events, startGroup } = createCluster({}, throttle)
+    const options = (bytes: number) => ({
+      stateMachine: counter(bytes),
+      keepEntries: 0,
+      snapshotEntries: 2,
+    })
+    const sizes = { large: 200, busy: 1 }
+    for (const [group, bytes] of Object.entries(sizes)) {
+      await startGroup(group, () => options(bytes))
+      await c.stop(group)
+      for (let count = 0; count < 3; count++) await a.node(group).propose(COMMAND)
+    }
+    for (const [group, bytes] of Object.entries(sizes))
+      await c.start(group, options(bytes)).then(() => pass(500))
+    for (let count = 0; count < 24; count++)
+      await a
+        .node('busy')
+        .propose(COMMAND)
+        .then(() => pass(250))
+    expect(events.find(({ type }) => type === 'snapshot-installed')?.group).toBe('busy')
+  },
+)
 
 longTest(
   'a leader copies a database only when it can send it, and then discards the copy',

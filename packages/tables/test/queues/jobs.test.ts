@@ -163,7 +163,7 @@ longTest('enforces concurrencyPerGroup across workers without blocking other job
   await Promise.all([...dbs.map((db) => db.close()), ...working])
 })
 
-test('a worker takes jobs from groups in round-robin order', async () => {
+longTest('a worker takes jobs from groups in round-robin order', async () => {
   const db = (await startBench()).open(TABLES)
   const started: string[] = []
   await db.transaction(({ jobs }) => {

@@ -72,7 +72,7 @@ test('builds a unique index even if an expired row has a duplicate value', async
   expect(await listKeys(bench)).toEqual(['sessions.byToken/t', 'sessions/b'])
 })
 
-test('a live query updates when a row expires', async () => {
+longTest('a live query updates when a row expires', async () => {
   const bench = await startBench()
   const db = await openWithoutSweeper(bench)
   await db.transaction(({ sessions }) => sessions.put('a', { until: 100_000 }))

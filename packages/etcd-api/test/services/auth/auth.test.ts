@@ -1,6 +1,7 @@
 import { generateKeyPairSync, type KeyObject } from 'node:crypto'
 import { codecOf } from '@coracle/etcd-protocol'
 import { attributeCommand, type AuthRequest, encodeCommand } from '@coracle/kv-state-machine'
+import { longTest } from '@coracle/tooling-vitest/long'
 import { hashSync } from 'bcryptjs'
 import { SignJWT } from 'jose'
 import { afterEach, beforeEach, describe, expect, test, vi } from 'vitest'
@@ -534,7 +535,7 @@ describe('a JWT', () => {
     return new SignJWT(claims).setProtectedHeader({ alg }).sign(signing)
   }
 
-  test('a JWT contains the user name, auth revision and expiry time', async () => {
+  longTest('a JWT contains the user name, auth revision and expiry time', async () => {
     await start(jwt({ ttlMs: 60_000 }))
     const token = await tokenOf(server.client, 'ann')
     const exp = now / 1_000 + 60
@@ -563,7 +564,7 @@ describe('a JWT', () => {
     expect(await outcomeOf(put(await tokenOf(server.client, 'ann')))).toBe('answered')
   })
 
-  test('a member with only the public key can verify JWTs but not issue them', async () => {
+  longTest('a member with only the public key can verify JWTs but not issue them', async () => {
     const { tokens, stateMachine } = await start(jwt())
     await using other = await startHarness(jwt({ privateKey: undefined }))
     await other.stateMachine.restore(stateMachine.snapshot())

@@ -1,0 +1,1 @@
+import './locks.test.ts'

@@ -1,0 +1,1 @@
+import './watch-messages.test.ts'

@@ -1,0 +1,1 @@
+import './kv-store-services.test.ts'

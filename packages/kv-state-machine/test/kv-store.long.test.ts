@@ -1,0 +1,1 @@
+import './kv-store.test.ts'

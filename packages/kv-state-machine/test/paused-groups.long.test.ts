@@ -1,0 +1,1 @@
+import './paused-groups.test.ts'

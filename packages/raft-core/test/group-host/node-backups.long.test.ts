@@ -1,0 +1,1 @@
+import './node-backups.test.ts'

@@ -1,0 +1,1 @@
+import './selectors.test.ts'

@@ -1,0 +1,1 @@
+import './invalid-connections.test.ts'
