@@ -1,6 +1,7 @@
 /** Follows "Running the key-value store in production" with three processes. */
 import { execFile, spawn } from 'node:child_process'
 import { once } from 'node:events'
+import { existsSync } from 'node:fs'
 import { mkdir, rm, writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import { promisify } from 'node:util'
@@ -60,6 +61,14 @@ async function createMachines() {
   return machines
 }
 
+/** Sends requests over a keep-alive connection, until the process closes it. */
+async function keepBusy({ call }: { call(method: string, path: string): Promise<string> }) {
+  const lane = async (): Promise<void> => {
+    for (;;) await call('POST', '/value?key=busy&value=on')
+  }
+  await Promise.allSettled([lane(), lane(), lane()])
+}
+
 test(
   'the program survives a rolling restart, a certificate renewal, a lost disk and a restore',
   { timeout: 400_000 },
@@ -80,7 +89,10 @@ test(
     const restarts = []
     for (const machine of machines) {
       await put(machine, machine.id)
+      const client = keepBusy(machine)
+      await get(machine, 'busy', 'on')
       await machine.stop('SIGTERM')
+      await client
       restarts.push(machine.start())
       await ready(machine)
     }
@@ -120,6 +132,8 @@ test(
     for (const machine of machines) await machine.stop('SIGKILL')
     for (const machine of machines) {
       await machine.wipe()
+      await expect(machine.restore('mistyped', time)).rejects.toThrow('ENOENT')
+      expect(existsSync(join(machine.cwd, 'data'))).toBe(false)
       await machine.restore(join(b.cwd, 'kv.backup'), time)
       restarts.push(machine.start())
     }
