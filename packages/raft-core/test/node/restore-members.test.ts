@@ -139,6 +139,24 @@ test.each([
   expect(disk.load()).toEqual(new Disk().load())
 })
 
+async function* unreadable(): AsyncGenerator<Uint8Array> {
+  yield await Promise.reject(new Error('the file is missing'))
+}
+
+// Loading creates a directory, on which a member that has lost its data could then start.
+test.each([
+  ['all members', { membership, restoredAt }],
+  ['one member', { address: 'at-a' }],
+])('a restore onto %s does not load the storage for an unusable backup', async (_, options) => {
+  const storage = new TestStorage(new Disk())
+  const load = vi.spyOn(storage, 'load')
+  for (const backup of [unreadable(), new Uint8Array(), text('another file'.repeat(9))])
+    await expect(restoreNode(storage, backup, { id: 'a', ...options })).rejects.toThrow(
+      /is missing|nothing was restored/,
+    )
+  expect(load).not.toHaveBeenCalled()
+})
+
 test('a time that is hours from the clock causes a warning', async () => {
   const warnings = spyOnWarnings()
   for (const hours of [-2, 1, 2]) await restore('a', { environment: clock(hours * 3_600_000) })

@@ -56,7 +56,6 @@ export async function restoreMember(
   if (peer === undefined)
     throw new RangeError(`membership must contain ${JSON.stringify(id)}; nothing was restored`)
   const term = termAt(restoredAt)
-  await checkEmpty(storage)
 
   const fingerprint = new Fingerprint()
   // The storage is marked as incomplete until these commands are written, so its id can still change.
@@ -71,23 +70,28 @@ export async function restoreMember(
     await storage.append({ reset: null, entries: [], hardState: null, owner })
     return commands
   }
-  await decodeBackup(fingerprint.observe(watchFailure(backup, signal).chunks), (last, chunks) => {
-    if (term <= last.term)
-      throw new RangeError(
-        `restoredAt (${restoredAt.toISOString()}) is too early for the backup's term, so terms would repeat; ` +
-          'nothing was restored: pass the current time. If you did, the backup is corrupt, or comes ' +
-          'from a restore with a later time, which restoredAt must exceed',
-      )
-    warnIfUnlikely(restoredAt, environment)
-    const position = { term, index: last.index }
-    return importSnapshot(storage, chunks, {
-      peer,
-      membership,
-      position,
-      environment,
-      firstCommands,
-    })
-  })
+  await decodeBackup(
+    fingerprint.observe(watchFailure(backup, signal).chunks),
+    async (last, chunks) => {
+      if (term <= last.term)
+        throw new RangeError(
+          `restoredAt (${restoredAt.toISOString()}) is too early for the backup's term, so terms would repeat; ` +
+            'nothing was restored: pass the current time. If you did, the backup is corrupt, or comes ' +
+            'from a restore with a later time, which restoredAt must exceed',
+        )
+      // Loading creates the storage, so it follows the checks of the backup (see `restoreNode`).
+      await checkEmpty(storage)
+      warnIfUnlikely(restoredAt, environment)
+      const position = { term, index: last.index }
+      await importSnapshot(storage, chunks, {
+        peer,
+        membership,
+        position,
+        environment,
+        firstCommands,
+      })
+    },
+  )
 }
 
 function termAt(restoredAt: Date): number {

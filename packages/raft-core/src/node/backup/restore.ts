@@ -53,6 +53,9 @@ const OPTIONS = [
  * if the backup is corrupt, truncated or of another kind. After a failure or a crash, no node starts on
  * what was written: delete the storage, and try again. `backup` is always closed.
  *
+ * The storage is not loaded until the backup's header has been accepted. Loading creates a directory, on
+ * which a member that has lost its data would then start despite `createIfMissing: false`.
+ *
  * @example
  * await using storage = levelStorage({ location: 'data/raft' })
  * await restoreNode(storage, createReadStream('orders.backup'), { id: 'a', membership, restoredAt })
@@ -76,8 +79,8 @@ export function restoreNode(
         signal,
       })
     const peer = { id: idFrom('id', options.id), address: textFrom('address', options.address) }
-    await checkEmpty(storage)
-    await importBackup(storage, chunks, { peer, environment, firstCommands, signal })
+    const load = (): Promise<void> => checkEmpty(storage)
+    await importBackup(storage, chunks, { peer, environment, firstCommands, signal, load })
   })
 }
 
@@ -113,16 +116,23 @@ async function* chunksOf(bytes: Uint8Array): AsyncGenerator<Uint8Array> {
   for (let at = 0; at < bytes.length; at += CHUNK_BYTES) yield bytes.subarray(at, at + CHUNK_BYTES)
 }
 
-/** Writes a backup into a storage that is loaded and empty. */
+interface BackupImport extends Omit<Import, 'position'> {
+  readonly signal: AbortSignal
+  /** Loads the storage, once the backup's header is known to be valid. Default: it is already loaded. */
+  readonly load?: () => Promise<void>
+}
+
+/** Writes a backup into an empty storage. */
 export function importBackup(
   storage: Storage,
   backup: AsyncIterable<Uint8Array>,
-  { signal, ...target }: Omit<Import, 'position'> & { readonly signal: AbortSignal },
+  { signal, load, ...target }: BackupImport,
 ): Promise<void> {
-  return decodeBackup(watchFailure(backup, signal).chunks, (last, chunks) => {
+  return decodeBackup(watchFailure(backup, signal).chunks, async (last, chunks) => {
+    await load?.()
     // A term that serves as a fencing token must not repeat, even if a backup is restored twice.
     const byClock = counterAt(target.environment.timeOfDay?.() ?? 0)
     const term = Math.max(byClock, last.term + RECOVERY_TERM_STEP)
-    return importSnapshot(storage, chunks, { ...target, position: { term, index: last.index } })
+    await importSnapshot(storage, chunks, { ...target, position: { term, index: last.index } })
   })
 }

@@ -122,7 +122,7 @@ export interface Recovery {
  * - A storage error if the storage is in use or corrupted.
  *
  * @example
- * await using storage = levelStorage({ location: '/var/lib/orders' })
+ * await using storage = levelStorage({ location: '/var/lib/orders', createIfMissing: false })
  * const members = [{ id: 'a', address: 'http://10.0.0.1:2380' }]
  * const { position } = await recoverCluster(storage, { id: 'a', members, commitUncertain: true })
  */
