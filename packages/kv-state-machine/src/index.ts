@@ -29,7 +29,7 @@ export {
   type DurableKvStateMachine,
   type KvOnDisk,
 } from './machine/durable-state-machine.ts'
-export type * from './engine/files/disk-health.ts'
+export type { DiskFault, DiskFaultKind, DiskHealth } from './engine/files/disk-health.ts'
 
 // Running on a cluster member
 export type {
