@@ -1,5 +1,5 @@
 import { CodecError } from '@coracle/raft-core/codec'
-import { longTest } from '@coracle/tooling-vitest/long'
+import { scaled } from '@coracle/tooling-vitest/long'
 import * as fc from 'fast-check'
 import { beforeAll, describe, expect, test } from 'vitest'
 import { kvStateMachine, type KvStateMachine } from '../src/index.ts'
@@ -111,8 +111,8 @@ describe('failed restore', () => {
     expect(machine.revision).toBe(2)
   }
 
-  longTest('rejects a snapshot truncated at any offset', async () => {
-    for (let length = 0; length < whole.length; length++) {
+  test('rejects a snapshot truncated at any offset', async () => {
+    for (let length = 0; length < whole.length; length += scaled(7, 1)) {
       await expectRejected(whole.subarray(0, length))
     }
   })

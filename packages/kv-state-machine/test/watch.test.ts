@@ -1,4 +1,4 @@
-import { longTest } from '@coracle/tooling-vitest/long'
+import { scaled } from '@coracle/tooling-vitest/long'
 import { describe, expect, test } from 'vitest'
 import { kvStateMachine, type KvStateMachine, type KvStateMachineOptions } from '../src/index.ts'
 import { applyCompact, applyDelete, applyPut, applyTxn, op } from './requests.ts'
@@ -540,6 +540,5 @@ describe('progress notifications', () => {
   })
 })
 
-longTest('watch guarantees hold in a fixed sample of random histories', () =>
-  checkWatchModel({ numRuns: 25, seed: 1 }),
-)
+test('watch guarantees hold in a fixed sample of random histories', () =>
+  checkWatchModel({ numRuns: scaled(5, 25), seed: 1 }))

@@ -14,6 +14,7 @@ import { startNode } from './nodes.ts'
 
 testDuplicates(grpcTransport)
 testTls(startNode, 'address.invalid')
+testUndefinedOptions(startNode, resolveOptions)
 
 // These suites mostly test code that both transports share, so the quick tests run them only on TCP.
 if (scaled(false, true)) {
@@ -21,6 +22,5 @@ if (scaled(false, true)) {
   testIpv6(startNode)
   // On Windows, `destroy` causes a reset, which could also mean that the certificate was rejected.
   testProxies(startNode, 'end')
-  testUndefinedOptions(startNode, resolveOptions)
   testWarnings(startNode)
 }
