@@ -62,9 +62,9 @@ async function createMachines() {
 }
 
 /** Sends requests over a keep-alive connection, until the process closes it. */
-async function keepBusy({ call }: { call(method: string, path: string): Promise<string> }) {
+async function keepBusy(machine: Awaited<ReturnType<typeof createMachines>>[number]) {
   const lane = async (): Promise<void> => {
-    for (;;) await call('POST', '/value?key=busy&value=on')
+    for (;;) await machine.call('POST', `/value?key=busy-${machine.id}&value=on`)
   }
   await Promise.allSettled([lane(), lane(), lane()])
 }
@@ -90,7 +90,7 @@ test(
     for (const machine of machines) {
       await put(machine, machine.id)
       const client = keepBusy(machine)
-      await get(machine, 'busy', 'on')
+      await get(machine, `busy-${machine.id}`, 'on')
       await machine.stop('SIGTERM')
       await client
       restarts.push(machine.start())

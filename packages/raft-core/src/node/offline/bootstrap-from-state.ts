@@ -36,7 +36,8 @@ export interface BootstrapOptions extends Waiting {
  * `addMember`. Each of them receives the state before it becomes a voter.
  *
  * Rejects with `WRONG_STORAGE`, and writes nothing, if the storage is not empty. If the call fails
- * later or is interrupted, no node starts on the storage: delete it, and call this function again.
+ * later or is interrupted, delete the storage, and call this function again. No node starts on a
+ * partly written storage.
  *
  * @example
  * await using storage = levelStorage({ location: 'data/raft' })
