@@ -76,7 +76,8 @@ export function testConformance({
 }): void {
   storageConformance<Disk>({
     test(title, run) {
-      if (titles.test(title)) test(title, run)
+      if (!titles.test(title)) return
+      test(title, run)
     },
     quick,
     createDisk,
