@@ -139,6 +139,14 @@ test.each([
   expect(disk.load()).toEqual(new Disk().load())
 })
 
+test('a storage that holds data is rejected, and is not modified', async () => {
+  const disk = await restore('a')
+  const before = structuredClone(disk.load())
+  const changes = { backup: await backupOf('other'), restoredAt: after(1_000) }
+  await expect(restore('a', changes, disk)).rejects.toMatchObject({ code: 'WRONG_STORAGE' })
+  expect(disk.load()).toEqual(before)
+})
+
 async function* unreadable(): AsyncGenerator<Uint8Array> {
   yield await Promise.reject(new Error('the file is missing'))
 }
