@@ -28,8 +28,8 @@ export interface LevelStorageOptions {
   readonly rocksdb?: object
   /**
    * Whether to store snapshots above 256 KiB in files. If false, opening the directory moves them into the
-   * database, so that release 0.8 can read it. Large snapshots then need several times as much disk space,
-   * and one that does not fit can stop the node. Default true.
+   * database. Large snapshots then need several times as much disk space, and one that does not fit can
+   * stop the node. Default true.
    */
   readonly snapshotFiles?: boolean
 }

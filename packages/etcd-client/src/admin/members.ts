@@ -32,8 +32,8 @@ export interface AddMemberOptions extends CallOptions {
   /** Add the member as a non-voting learner. Default: false. */
   readonly learner?: boolean | undefined
   /**
-   * Add the member as a learner and promote it automatically once it catches up. Requires Coracle
-   * 0.4 on all members; etcd returns UNIMPLEMENTED. Default: false.
+   * Add the member as a learner and promote it automatically once it catches up. This is a Coracle
+   * extension; etcd returns UNIMPLEMENTED. Default: false.
    */
   readonly autoPromote?: boolean | undefined
 }
