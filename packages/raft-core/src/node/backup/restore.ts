@@ -50,9 +50,11 @@ const OPTIONS = [
  * Start that node without `membership`, and add the other members with `addMember`.
  *
  * Rejects with `WRONG_STORAGE`, and writes nothing, if the storage is not empty. Rejects with a RangeError
- * if the backup is corrupt, truncated or of another kind. If a restore into a new storage fails or
- * crashes, delete that storage, and try again. No node starts on a partly written storage. `backup` is
- * always closed.
+ * if the backup is corrupt, truncated or of another kind. `backup` is always closed.
+ *
+ * After a failure or a crash, delete the storage only if it was missing or empty before the first attempt,
+ * and then retry. An error about the backup does not mean that the storage is empty. No node starts on a
+ * partly written storage, but one whose first write failed looks like the storage of a new node.
  *
  * The storage is not loaded until the backup's header has been accepted. Loading creates a directory, on
  * which a member that has lost its data would then start despite `createIfMissing: false`.

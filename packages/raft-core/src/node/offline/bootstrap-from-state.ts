@@ -35,9 +35,9 @@ export interface BootstrapOptions extends Waiting {
  * reopen the storage, start the node without `membership`, and add the other members with
  * `addMember`. Each of them receives the state before it becomes a voter.
  *
- * Rejects with `WRONG_STORAGE`, and writes nothing, if the storage is not empty. If the call fails
- * later or is interrupted, delete the storage, and call this function again. No node starts on a
- * partly written storage.
+ * Rejects with `WRONG_STORAGE`, and writes nothing, if the storage is not empty. After another failure
+ * or a crash, delete the storage only if it was missing or empty before the first attempt, and then retry.
+ * No node starts on a partly written storage.
  *
  * @example
  * await using storage = levelStorage({ location: 'data/raft' })
