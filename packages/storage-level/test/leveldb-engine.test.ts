@@ -83,9 +83,13 @@ test('a process that fails to get the lock does not disturb the owner', async ()
   expect(() => engine.checkOwnership()).not.toThrow()
 })
 
-test.each(['.owner-', 'MANIFEST-'])(
+test.for(['.owner-', 'MANIFEST-'])(
   'no compaction starts after another process has deleted the file %s*',
-  async (prefix) => {
+  async (prefix, context) => {
+    context.skip(
+      process.platform === 'win32' && prefix === 'MANIFEST-',
+      'Windows cannot delete the open manifest',
+    )
     const compactRange = vi.spyOn(ClassicLevel.prototype, 'compactRange')
     const names = await readdir(location)
     await rm(
