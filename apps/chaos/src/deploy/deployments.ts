@@ -68,7 +68,7 @@ export const DEPLOYMENTS: Readonly<Record<string, Deployment>> = {
     const filter = async (path: string): Promise<boolean> => !(await lstat(path)).isSocket()
     await cp(chosen.data, copy.data, { recursive: true, filter })
     await fleet.start(chosen)
-    await expectRefusal(fleet, copy, 'is a copy')
+    await expectRefusal(fleet, copy, 'so this directory is a copy')
   }),
 
   'add one that ran alone': underLoad(async (fleet) => {
