@@ -8,7 +8,6 @@ import type { Environment } from '../environment.ts'
 import { LostLogError, RaftError } from '../errors.ts'
 import type { Message } from '../messages.ts'
 import type { NodeOptions } from '../options.ts'
-import { admitCommands, freeWriteBytes, neededTicks } from '../protocol/backlog.ts'
 import { CLUSTER_ID_INDEX } from '../protocol/cluster-id.ts'
 import { entryBytes } from '../protocol/entry-window.ts'
 import {
@@ -524,8 +523,7 @@ export class RunLoop<Result> {
     this.#backups?.tick(this.#snapshots.index)
     const { leader } = this.#raft
     this.#proposals.expire(this.#ticker.now, leader)
-    if (leader !== null)
-      this.#proposals.shed(this.#ticker.now + neededTicks(stateOf(this.#raft)), leader)
+    if (leader !== null) this.#proposals.shed(this.#ticker.now + this.#raft.neededTicks, leader)
     this.#proposals.retry()
     this.#forwarding.tick(this.#ticker.now)
     this.#reads.expire(this.#ticker.now, leader)
@@ -559,11 +557,12 @@ export class RunLoop<Result> {
     const raft = this.#raft
     const proposals = this.#proposals
     const { queued, size } = proposals
-    const count = admitCommands(stateOf(raft), queued, size - queued)
-    // Urgent proposals need no admission.
+    const { count, bytes } = raft.admit(queued, size - queued)
+    // Urgent proposals need no admission, so the queue returns them even if the count is 0.
     if (count === 0 && !proposals.canSend(raft.term, 0)) return
-    const queue = proposals.takeQueue(freeWriteBytes(stateOf(raft)), count)
-    const { accepted, first } = raft.propose(queue.map((proposal) => proposal.command))
+    const queue = proposals.takeQueue(bytes, count)
+    const commands = queue.map((proposal) => proposal.command)
+    const { accepted, first } = raft.propose(commands, { isUrgent: count === 0 })
     proposals.place(accepted === queue.length ? queue : queue.slice(0, accepted), first)
     if (accepted < queue.length) proposals.requeue(queue.slice(accepted))
   }
@@ -653,6 +652,7 @@ export class RunLoop<Result> {
   #afterApply(): void {
     const { appliedIndex, id, term } = this.#raft
     this.#trace?.({ type: 'entries-applied', node: id, term, index: appliedIndex })
+    this.#proposals.retryIfSmall()
     // Applying entries may have requeued proposals or unblocked the queue.
     if (this.#applier.isBehind || this.#proposals.canSend(term)) this.#scheduler.request()
   }

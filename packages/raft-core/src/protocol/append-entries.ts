@@ -1,11 +1,11 @@
 import { assert } from '../errors.ts'
 import type { AppendEntries, AppendEntriesReply } from '../messages.ts'
 import { type Entry, type NodeId, ORIGIN } from '../types.ts'
-import { ignoresAppend } from './backlog.ts'
 import { advanceCatchUp, reportedState } from './catch-up.ts'
 import { leaderCluster } from './cluster-id.ts'
 import { advanceCommitIndex, commitUpTo } from './commit.ts'
 import { ignore, send, sendWhenDurable } from './effects.ts'
+import { ignoresAppend, noteAppend } from './full-follower.ts'
 import { adoptFirstEntry, initialVotersFor, needsFirstEntry } from './initial-voters.ts'
 import { appendToLog, truncateLog } from './log-changes.ts'
 import { recordReply } from './peers.ts'
@@ -102,6 +102,7 @@ function handleRefused(raft: RaftState, peer: Progress, message: AppendEntriesRe
 export function handleAppendEntries(raft: RaftState, message: AppendEntries): void {
   const { log } = raft
   const { prevLog, entries } = message
+  noteAppend(raft, message)
   if (ignoresAppend(raft, message)) return ignore(raft, message, 'too much is unapplied')
   if (prevLog.index > 0 && needsFirstEntry(raft)) return rejectAppend(raft, message)
   if (!log.matches(prevLog)) {

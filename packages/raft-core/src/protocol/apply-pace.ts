@@ -1,13 +1,21 @@
 /**
- * Measures how many entries a node applies in a third of the request timeout, which limits its backlog (see
- * backlog.ts). As in catch-up.ts, a round ends when the node has applied all entries that it had when the round
- * began.
+ * Measures a node's *pace*: how many entries it applies in the *target time*, a third of the request timeout. The
+ * other two thirds remain for queueing and replication.
+ *
+ * The pace is measured in *rounds*, as in thesis 4.2.1. A round begins when the node has unapplied entries, and ends
+ * when it has applied those entries. Its time has three parts:
+ *
+ * - The time in the state machine, which always counts.
+ * - The latency of the disk and the network. It never counts, because more entries would not increase it.
+ * - Any further delay. It counts only on a *congested* leader: from a round that was delayed by the target time, until
+ *   the leader holds back no more commands. The pace then follows a saturated disk, network or processor.
  */
 import { isBacklogged, type RaftState, type Round } from './state.ts'
 
 const TARGET_TIMEOUTS = 1 / 3
+/** The lowest pace. Rounds of this size are assumed not to queue, so they show the latency. */
 const MIN_ENTRIES = 32
-/** How much a round with at most `MIN_ENTRIES` can raise the latency, as a share of the target. */
+/** How much one such round can raise the latency, as a share of the target time. */
 const LATENCY_RISE = 1 / 16
 
 /** When a batch of entries was applied, and how long the state machine took. */
@@ -46,24 +54,18 @@ export function noteApplied(raft: RaftState, timing: ApplyTiming | undefined): v
 export function tickBacklog(raft: RaftState): void {
   const { backlog } = raft
   backlog.ticksSinceLimit += 1
-  if (raft.role === 'leader' && backlog.round !== null && isLate(raft))
-    measure(raft, backlog.round, raft.now)
+  const { round } = backlog
+  if (raft.role === 'leader' && round !== null && delayOf(raft, round, raft.now) >= targetMs(raft))
+    measure(raft, round, raft.now)
 }
 
-/**
- * Blends a round into the pace. A round that takes the target time or longer replaces it.
- *
- * Normally only the time in the state machine counts, because the latency of the disk and the network says
- * nothing about how many entries they could handle. After a leader's late round, any delay beyond that latency counts
- * while the backlog lasts, so that the limit also follows a busy machine or a slow quorum.
- */
+/** Blends a round into the pace, weighted by its duration. A round of the target time or longer replaces the pace. */
 function measure(raft: RaftState, round: Round, endMs: number): void {
   const { backlog } = raft
-  const roundMs = endMs - round.startMs
-  const weight = roundMs / targetMs(raft)
+  const weight = (endMs - round.startMs) / targetMs(raft)
   const kept = Math.max(0, 1 - weight)
   const scale = 1 / Math.max(1, weight)
-  const delayMs = roundMs - (backlog.latencyMs ?? 0)
+  const delayMs = delayOf(raft, round, endMs)
   const isDelayed = delayMs >= targetMs(raft) || (backlog.isCongested && isBacklogged(raft))
   backlog.isCongested = isDelayed && raft.role === 'leader'
   const busyMs = backlog.isCongested ? Math.max(round.applyMs, delayMs) : round.applyMs
@@ -79,16 +81,15 @@ function noteLatency(raft: RaftState, round: Round, endMs: number): void {
   backlog.latencyMs = Math.min(endMs - round.startMs - round.applyMs, maxMs)
 }
 
-/** The number of entries that the node applies in the target time. */
+/** The pace, or Infinity before the first round. */
 export function entryLimit(raft: RaftState): number {
   const { recentEntries, recentMs } = raft.backlog
   if (recentMs <= 0) return Infinity
   return Math.max(MIN_ENTRIES, (recentEntries * targetMs(raft)) / recentMs)
 }
 
-function isLate(raft: RaftState): boolean {
-  const { round, latencyMs } = raft.backlog
-  return round !== null && raft.now - round.startMs - (latencyMs ?? 0) >= targetMs(raft)
+function delayOf({ backlog }: RaftState, round: Round, endMs: number): number {
+  return endMs - round.startMs - (backlog.latencyMs ?? 0)
 }
 
 /** The time in which a leader should apply its backlog. */

@@ -12,9 +12,10 @@
 import type { HeartbeatReply } from '../messages.ts'
 import type { NodeId } from '../types.ts'
 import { isRecentlyActive } from './check-quorum.ts'
+import { reportedPriority } from './health.ts'
 import type { Progress } from './progress.ts'
 import { isVoter } from './quorum.ts'
-import { membership, progressOf, type RaftState, reportedPriority } from './state.ts'
+import { membership, progressOf, type RaftState } from './state.ts'
 
 /** After this many slow rounds, the peer's pace is accepted, so that a slow link cannot prevent a promotion. */
 const MAX_SLOW_ROUNDS = 10

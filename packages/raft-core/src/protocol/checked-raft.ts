@@ -77,8 +77,8 @@ export class CheckedRaft extends Raft {
     this.#checked(super.peerUp(id))
   }
 
-  override propose(commands: readonly Uint8Array[]): ProposeOutcome {
-    return this.#checked(super.propose(commands))
+  override propose(...args: Parameters<Raft['propose']>): ProposeOutcome {
+    return this.#checked(super.propose(...args))
   }
 
   override readIndex(id: number): void {

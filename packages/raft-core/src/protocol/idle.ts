@@ -3,10 +3,11 @@ import type { NodeId } from '../types.ts'
 import { hasOtherAddress } from './address-change.ts'
 import { CLUSTER_ID_INDEX } from './cluster-id.ts'
 import { isUnsaved } from './effects.ts'
+import { reportedPriority } from './health.ts'
 import { ticksUntilTransfer, tickTransferHistory } from './priority.ts'
 import { isFollowing } from './progress.ts'
 import { isUnconfirmed, ticksUntilHealthy } from './stalled-leader.ts'
-import { isDiskStalled, membership, progressOf, type RaftState, reportedPriority } from './state.ts'
+import { isDiskStalled, membership, progressOf, type RaftState } from './state.ts'
 
 /**
  * Lets a node run without ticks for a while. Raft's safety does not depend on timing (§5.6), apart

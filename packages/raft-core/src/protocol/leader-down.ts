@@ -1,5 +1,6 @@
 import type { PreVote, RequestVote } from '../messages.ts'
 import type { NodeId } from '../types.ts'
+import { isApplyBehind } from './health.ts'
 import { isLeaseGranted } from './lease.ts'
 import { isVoter } from './quorum.ts'
 import {
@@ -11,7 +12,7 @@ import {
   requestPreVote,
 } from './request-vote.ts'
 import { becomeFollower } from './roles.ts'
-import { isApplyStalled, isDiskStalled, membership, ownPriority, type RaftState } from './state.ts'
+import { isDiskStalled, membership, ownPriority, type RaftState } from './state.ts'
 
 /**
  * Fast failover: skips the election timeout when the transport reports that the leader's process
@@ -56,7 +57,7 @@ export function resendPreVote(raft: RaftState, peer: NodeId): void {
 }
 
 function campaignByRank(raft: RaftState): void {
-  if (!mayCampaign(raft) || isDiskStalled(raft) || isApplyStalled(raft)) return
+  if (!mayCampaign(raft) || isDiskStalled(raft) || isApplyBehind(raft)) return
   raft.leaderDown = { term: raft.term, ticksLeft: raft.options.electionTicks }
   campaign(raft)
 }

@@ -1,5 +1,5 @@
 import type { Entry, Position } from '../types.ts'
-import { isLogFull } from './backlog.ts'
+import { exceedsSize, HARD_LIMIT } from './backlog.ts'
 import { entryBytes } from './entry-window.ts'
 import { appendToLog } from './log-changes.ts'
 import { isUnconfirmed } from './stalled-leader.ts'
@@ -14,7 +14,7 @@ export interface ProposeOutcome {
   /** The log position of the first command. */
   readonly first: Position
   /** Why the remaining commands were rejected, or null if all were accepted. */
-  readonly why: Refusal | 'too much is uncommitted' | null
+  readonly why: Refusal | 'too much is uncommitted' | 'too much is unapplied' | null
 }
 
 /**
@@ -24,14 +24,19 @@ type Refusal = 'not the leader' | 'leadership is being handed over' | 'leadershi
 
 /**
  * Appends commands to the leader's log (§5.3). To apply backpressure, commands that would exceed
- * `maxUncommittedBytes` are rejected, as are all commands while the log is full (see backlog.ts).
+ * `maxUncommittedBytes` are rejected, as are all commands while the backlog is too large (see backlog.ts).
  */
-export function propose(raft: RaftState, commands: readonly Uint8Array[]): ProposeOutcome {
+export function propose(
+  raft: RaftState,
+  commands: readonly Uint8Array[],
+  isUrgent: boolean,
+): ProposeOutcome {
   const { log, term, options } = raft
   const first = { term, index: log.lastIndex + 1 }
   const refusal = refusesProposals(raft)
   if (refusal !== null) return { accepted: 0, first, why: refusal }
-  if (isLogFull(raft)) return { accepted: 0, first, why: 'too much is uncommitted' }
+  if (exceedsSize(raft, isUrgent ? HARD_LIMIT : 1))
+    return { accepted: 0, first, why: 'too much is unapplied' }
   const entries: Entry[] = []
   const settled = Math.min(raft.commitIndex, log.stableIndex)
   let bytes = log.bytesBetween(settled + 1, log.lastIndex + 1)

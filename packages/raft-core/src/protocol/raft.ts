@@ -15,6 +15,7 @@ import type {
   Term,
 } from '../types.ts'
 import { type ApplyTiming, noteApplied, startRound } from './apply-pace.ts'
+import { type Admission, admit, neededTicks } from './backlog.ts'
 import { noteLoss } from './blocked-replication.ts'
 import { awaitInitialMember, isBootstrapBlocked, silentInitialMembers } from './bootstrap.ts'
 import { isCaughtUp, mayPromote } from './catch-up.ts'
@@ -204,9 +205,26 @@ export class Raft {
 
   // Methods that handle requests from the application.
 
-  /** Appends as many commands to the leader's log as `maxUncommittedBytes` and `maxUnappliedBytes` allow. */
-  propose(commands: readonly Uint8Array[]): ProposeOutcome {
-    return propose(this.#raft, commands)
+  /**
+   * Decides how many commands a leader may pass to `propose` now (see backlog.ts).
+   *
+   * @internal
+   */
+  admit(count: number, ownEntries?: number): Admission {
+    const admission = admit(this.#raft, count, ownEntries)
+    if (admission.why === 'too much is unapplied') this.#raft.backlog.ticksSinceLimit = 0
+    return admission
+  }
+
+  /**
+   * Appends as many commands to the leader's log as `maxUncommittedBytes` and `maxUnappliedBytes` allow. For urgent
+   * commands, the second limit is three times as high.
+   */
+  propose(
+    commands: readonly Uint8Array[],
+    options?: { readonly isUrgent?: boolean },
+  ): ProposeOutcome {
+    return propose(this.#raft, commands, options?.isUrgent === true)
   }
 
   /**
@@ -466,6 +484,15 @@ export class Raft {
   get unwrittenBytes(): number {
     const { log } = this.#raft
     return log.bytesBetween(log.stableIndex + 1, log.lastIndex + 1)
+  }
+
+  /**
+   * The time that a queued proposal needs to complete, in ticks.
+   *
+   * @internal
+   */
+  get neededTicks(): number {
+    return neededTicks(this.#raft)
   }
 
   /**

@@ -162,7 +162,7 @@ export function recoverLostMessage(raft: RaftState, peer: Progress): void {
 
 /**
  * Sends the latest uncommitted entry that is not a command, out of order. A full follower then accepts the
- * commands before it (see backlog.ts).
+ * commands before it (see full-follower.ts).
  */
 function announceRequired(raft: RaftState, peer: Progress): void {
   const { log, commitIndex } = raft

@@ -1,13 +1,13 @@
 import { isRecentlyActive } from './check-quorum.ts'
+import { APPLY_STALL_TIMEOUTS, isApplyBehind } from './health.ts'
 import { broadcastHeartbeat } from './heartbeat.ts'
 import { isFollowing, type Progress } from './progress.ts'
 import { isOnlyVoter, quorumValue } from './quorum.ts'
 import { becomeFollower } from './roles.ts'
 import {
   ackedRoundOf,
-  APPLY_STALL_TIMEOUTS,
   electionMs,
-  isApplyStalled,
+  isBacklogged,
   isDiskStalled,
   membership,
   progressOf,
@@ -169,13 +169,16 @@ export function tickApply(raft: RaftState): void {
  * still commits the other members' proposals.
  */
 export function tickStalledApply(raft: RaftState): void {
+  // The first tick of a stall resets the count, so that two stalls are not added up.
+  const isWaiting = raft.unappliedTicks > 1 || isBacklogged(raft)
   for (const peer of raft.peers) {
-    // The first tick of a stall resets the count, so that two stalls are not added up.
-    const hasEntries = raft.unappliedTicks > 1 && peer.matchIndex >= raft.unappliedUpTo
+    const hasEntries = isWaiting && peer.matchIndex >= raft.unappliedUpTo
     peer.aheadTicks =
       hasEntries && peer.isHealthy && isFollowing(peer, raft.options) ? peer.aheadTicks + 1 : 0
   }
-  if (!isApplyStalled(raft) || raft.transfer !== null) return
+  // Admission control keeps the backlog of a slow leader too short to count as a stall.
+  const isSlow = isApplyBehind(raft, isBacklogged(raft) ? 1 : APPLY_STALL_TIMEOUTS)
+  if (!isSlow || raft.transfer !== null) return
   const limit = APPLY_STALL_TIMEOUTS * raft.options.electionTicks
   const successor = rankSuccessors(raft).find((peer) => peer.aheadTicks >= limit)
   if (successor === undefined) return

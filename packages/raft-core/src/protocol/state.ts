@@ -1,5 +1,4 @@
 import type { Stored } from '../contracts/storage.ts'
-import type { HeartbeatReply } from '../messages.ts'
 import { DEFAULT_PRIORITY, type ProtocolOptions } from '../options.ts'
 import type { Role, Trace } from '../trace.ts'
 import type { ClusterId, LogIndex, Membership, NodeId, Position, Term } from '../types.ts'
@@ -148,10 +147,8 @@ export interface Backlog {
   /** The time of a round outside the state machine, without a queue. */
   latencyMs: number | null
   isCongested: boolean
-  /** When the follower began to ignore commands, or null if it accepts them. */
-  fullSinceMs: number | null
-  /** The number of unapplied entries that accumulated while a snapshot was loading. */
-  restoreAllowance: number
+  /** Whether the backlog dates from loading a snapshot. */
+  isRestored: boolean
   /** The leader's latest entry that a backlog must not block. */
   required: Position
   /** Ticks since the node last held back a command. */
@@ -306,8 +303,7 @@ export function createState(init: RaftInit): RaftState {
       lastRoundMs: 0,
       latencyMs: null,
       isCongested: false,
-      fullSinceMs: null,
-      restoreAllowance: 0,
+      isRestored: false,
       required: { term: 0, index: 0 },
       ticksSinceLimit: Infinity,
     },
@@ -351,35 +347,6 @@ export function ownPriority({ options }: RaftState): number {
 /** Whether the write in progress has taken an election timeout or longer. */
 export function isDiskStalled({ effects, options }: RaftState): boolean {
   return effects.writing !== null && effects.writing.ticks >= options.electionTicks
-}
-
-/**
- * How long the state machine may make no progress before the node avoids leadership, in election
- * timeouts. The limit is higher than for a disk write, because one command or snapshot can take long.
- */
-export const APPLY_STALL_TIMEOUTS = 5
-
-export function isApplyStalled({ unappliedTicks, options }: RaftState): boolean {
-  return unappliedTicks >= APPLY_STALL_TIMEOUTS * options.electionTicks
-}
-
-/**
- * Returns the priority fields for this node's replies to the leader (see priority.ts).
- *
- * A node reports priority 0 if its state machine is lagging or loading a snapshot, or if its current or
- * previous disk write was slow. This keeps the leader from choosing an unhealthy successor.
- */
-export function reportedPriority(raft: RaftState): Pick<HeartbeatReply, 'priority' | 'standby'> {
-  const { maxPromotionLag, electionTicks } = raft.options
-  const maxLag = raft.backlog.fullSinceMs === null ? maxPromotionLag : 0
-  const isBehind =
-    raft.commitIndex - raft.appliedIndex > maxLag || raft.unappliedTicks >= electionTicks
-  const isLoading = raft.appliedIndex < raft.log.compacted.index
-  const isDiskSlow = isDiskStalled(raft) || raft.slowWrites > 0
-  if (isBehind || isLoading || isDiskSlow) return { priority: 0 }
-  const priority = ownPriority(raft)
-  if (priority === 0) return { priority, standby: true }
-  return priority === DEFAULT_PRIORITY ? {} : { priority }
 }
 
 /** Whether the node has held back commands within the last request timeout. */

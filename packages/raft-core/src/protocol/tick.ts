@@ -3,6 +3,7 @@ import { stepDownIfBlocked } from './blocked-replication.ts'
 import { tickBootstrap } from './bootstrap.ts'
 import { tickCatchUp } from './catch-up.ts'
 import { hasActiveQuorum } from './check-quorum.ts'
+import { isApplyBehind } from './health.ts'
 import { tickPeer } from './heartbeat.ts'
 import { tickLeaderDown } from './leader-down.ts'
 import { isLeaseGranted, startLeaseRound } from './lease.ts'
@@ -13,7 +14,7 @@ import { probeForRemoval } from './removal.ts'
 import { campaign, mayCampaign } from './request-vote.ts'
 import { becomeFollower, restartElectionTimer } from './roles.ts'
 import { tickApply, tickStalledApply, tickStalledDisk, tickWrite } from './stalled-leader.ts'
-import { isApplyStalled, isDiskStalled, type RaftState } from './state.ts'
+import { isDiskStalled, type RaftState } from './state.ts'
 import { tickTransfer } from './transfer.ts'
 
 /**
@@ -37,7 +38,7 @@ export function tick(raft: RaftState): void {
 }
 
 function isElectionDue(raft: RaftState): boolean {
-  const delay = isApplyStalled(raft) ? STALLED_DELAY_TIMEOUTS * raft.options.electionTicks : 0
+  const delay = isApplyBehind(raft) ? STALLED_DELAY_TIMEOUTS * raft.options.electionTicks : 0
   return raft.electionElapsed >= raft.electionTimeout + delay
 }
 

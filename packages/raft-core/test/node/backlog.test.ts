@@ -55,7 +55,7 @@ describe.each([0, 1 << 20])('with a cache of %d bytes', (maxWindowBytes) => {
     block(world.at('c'))
     expect(countOf(await writeSingly(world, 'a', 100), 'done')).toBe(100)
     await world.tick(100)
-    expect(unapplied(world, 'c')).toBe(4)
+    expect(unapplied(world, 'c')).toBe(11)
     expect(statusOf(world, 'c')).toMatchObject({ term, leader: 'a', isBacklogged: true })
     world.at('c').machine.applies.open()
     await world.tick(200)
@@ -72,7 +72,7 @@ test('a follower that has drained its backlog is a healthy successor again', asy
     return false
   }
   block(world.at('c'))
-  await writeSingly(world, 'a', 10)
+  await writeSingly(world, 'a', 20)
   await world.tick(3)
   expect(priority).toBe(0)
   world.at('c').machine.applies.open()
@@ -84,13 +84,25 @@ test('a follower that has drained its backlog is a healthy successor again', asy
   expect(priority).toBeUndefined()
 })
 
-test('urgent proposals do not exceed the size limit', async () => {
+test.each(IDS)('urgent proposals of %s may fill three times the size limit', async (id) => {
   await using world = await World.of(IDS, SMALL)
   block(world.at('a'))
   await writeSingly(world, 'a', 4)
-  for (const id of IDS) watchOutcome(world.at(id).node.propose(COMMAND, { isUrgent: true }))
+  for (let count = 0; count < 10; count++) {
+    watchOutcome(world.at(id).node.propose(COMMAND, { isUrgent: true }))
+    await world.settle()
+  }
+  expect(unapplied(world, 'a')).toBe(11)
+})
+
+test('a follower retries a small proposal as soon as it has applied entries', async () => {
+  await using world = await World.of(IDS, SMALL)
+  for (const id of IDS) block(world.at(id))
+  await writeSingly(world, 'a', 4)
+  const refused = await writeSingly(world, 'b', 1)
+  for (const id of IDS) world.at(id).machine.applies.open()
   await world.settle()
-  expect(unapplied(world, 'a')).toBe(4)
+  expect(countOf(refused, 'done')).toBe(1)
 })
 
 test('if all logs are full, a new leader commits its first entry and a membership change', async () => {
@@ -236,6 +248,27 @@ test.each([
   expect(countOf(outcomes, 'done')).toBe(30)
 })
 
+longTest('an overloaded leader serves at the pace of the disks', async () => {
+  await using world = await World.of(['a'])
+  world.tickMs = 100
+  const { node, storage } = world.at('a')
+  const outcomes: Outcome[] = []
+  // A write takes one tick for every ten entries.
+  for (let tick = 0, writtenAt = 0; tick < 1_000; tick++) {
+    storage.appends.isShut = true
+    for (let count = 0; count < 30; count++) outcomes.push(watchOutcome(node.propose(text('x'))))
+    await world.tick()
+    if (tick < writtenAt) continue
+    storage.appends.open()
+    storage.appends.isShut = true
+    await world.settle()
+    const { lastIndex, durableIndex } = node.status()
+    writtenAt = tick + (lastIndex - durableIndex) / 10
+  }
+  storage.appends.open()
+  expect(countOf(outcomes, 'done')).toBeGreaterThan(7_000)
+})
+
 test('the entries from before a restart count towards the limit', async () => {
   await using world = await World.of(IDS, SMALL)
   await writeSingly(world, 'a', 10)
@@ -316,7 +349,7 @@ describe('with a state machine that applies five commands per tick', () => {
   longTest(
     'an overloaded leader serves at that rate, and the other proposals have no effect',
     async () => {
-      await using world = await start(['a'])
+      await using world = await start(IDS)
       const { a } = await run(world, 3 * TIMEOUT_TICKS, { a: 4 * PER_TICK })
       expect(countOf(a, 'done')).toBeGreaterThan(0.9 * PER_TICK * 3 * TIMEOUT_TICKS)
       expect(codesOf(a)).toEqual(new Set(['PROPOSAL_DROPPED']))
@@ -326,7 +359,7 @@ describe('with a state machine that applies five commands per tick', () => {
   )
 
   longTest("the leader's own proposals do not starve forwarded or urgent ones", async () => {
-    await using world = await start(['a'])
+    await using world = await start(IDS)
     const { b } = await run(world, 2 * TIMEOUT_TICKS, { a: 4 * PER_TICK, b: 1 })
     expect(countOf(b, 'failed')).toBe(0)
     await run(world, TIMEOUT_TICKS, { a: 4 * PER_TICK, b: 4 * PER_TICK })
@@ -339,7 +372,7 @@ describe('with a state machine that applies five commands per tick', () => {
   })
 
   test('cancelled proposals do not use up the limit', async () => {
-    await using world = await start(['a'])
+    await using world = await start(IDS)
     const { node } = world.at('a')
     const cancellation = new AbortController()
     for (let count = 0; count < 1_000; count++)
@@ -348,8 +381,8 @@ describe('with a state machine that applies five commands per tick', () => {
     expect(countOf((await run(world, 1, { a: 1 })).a, 'done')).toBe(1)
   })
 
-  longTest('a slow majority sets the pace, and few proposals time out', async () => {
-    await using world = await start(['b', 'c'])
+  longTest('a full majority sets the pace, and few proposals time out', async () => {
+    await using world = await start(['b', 'c'], { maxUnappliedBytes: 100_000 })
     const { a } = await run(world, 6 * TIMEOUT_TICKS, { a: 2 * PER_TICK })
     const codes = a.map((outcome) => (outcome.error() as { code?: string })?.code)
     const done = countOf(a, 'done')
@@ -358,19 +391,38 @@ describe('with a state machine that applies five commands per tick', () => {
     expect(statusOf(world, 'a').isBacklogged).toBe(true)
   })
 
-  longTest('a follower limits its backlog to what it can soon apply', async () => {
-    await using world = await start(['c'], { maxMessageBytes: 10_000 })
-    await run(world, TIMEOUT_TICKS, { a: 2 * PER_TICK })
-    await run(world, TIMEOUT_TICKS, { a: 2 * PER_TICK })
-    expect(unapplied(world, 'c')).toBeLessThan(PER_TICK * TIMEOUT_TICKS)
-    await run(world, 4 * TIMEOUT_TICKS, {})
-    expect(world.at('c').machine.state).toHaveLength(world.at('a').machine.state.length)
+  test.each([
+    ['the leader', 'a', 'b'],
+    ['the other follower', 'b', 'a'],
+  ] as const)('a lagging follower completes the quorum when %s fails', async (_, failed, left) => {
+    await using world = await start(['c'])
+    await run(world, TIMEOUT_TICKS, { a: 3 * PER_TICK })
+    world.isolate(failed)
+    const outcomes = await run(world, TIMEOUT_TICKS / 2, { [left]: 2 * PER_TICK })
+    expect(countOf(outcomes[left], 'done')).toBe(TIMEOUT_TICKS * PER_TICK)
+    expect(statusOf(world, left).role).toBe('leader')
+  })
+
+  test('a lagging follower lets a follower without a backlog campaign first', async () => {
+    await using world = await start(['b'])
+    await run(world, TIMEOUT_TICKS, { a: 3 * PER_TICK })
+    world.isolate('a')
+    for (const id of ['b', 'c']) world.receiver(id).onDown?.('a')
+    await world.settle()
+    expect(statusOf(world, 'c').role).toBe('leader')
+  })
+
+  test('a leader that is slower than its followers transfers its leadership', async () => {
+    await using world = await start(['a'])
+    const { b } = await run(world, 2 * TIMEOUT_TICKS, { b: 2 * PER_TICK })
+    expect(statusOf(world, 'a').role).toBe('follower')
+    expect(countOf(b, 'done')).toBe(b.length)
   })
 
   longTest(
     'a backlog that lasts for a minute causes one warning, and is in the metrics',
     async () => {
-      await using world = await start(['a'])
+      await using world = await start(IDS)
       const { node, warnings } = world.at('a')
       const isBacklogged = () => seriesOf(node)['backlogged']
       await run(world, 500, { a: PER_TICK + 2 })

@@ -263,6 +263,13 @@ describe('flow control', () => {
     expect(a.propose('y', 'z')).toMatchObject({ accepted: 1, why: 'too much is uncommitted' })
   })
 
+  test('a proposal beyond maxUnappliedBytes is refused for that reason', () => {
+    const a = leader({ maxUnappliedBytes: entryBytes(text('x')) })
+    a.propose('x', 'y')
+    a.receive(accepted({ from: 'b', term: a.raft.term, index: a.raft.lastIndex }))
+    expect(a.propose('z')).toMatchObject({ accepted: 0, why: 'too much is unapplied' })
+  })
+
   test('a storage read is limited by the size of the entry headers, and a wrong result is dropped', () => {
     const a = server({ terms: [1, 1, 1, 1] }, { maxMessageBytes: 64, slowReads: true })
     a.lead()

@@ -1,8 +1,7 @@
 import { assert } from '../../errors.ts'
 import type { Propose, ProposeReply } from '../../messages.ts'
 import type { NodeOptions } from '../../options.ts'
-import { admitCommands } from '../../protocol/backlog.ts'
-import { type Raft, stateOf } from '../../protocol/raft.ts'
+import type { Raft } from '../../protocol/raft.ts'
 import { ORIGIN } from '../../types.ts'
 import { type BatchSequence, BatchSequences } from './batch-order.ts'
 import type { ReceiptTracker } from './receipts.ts'
@@ -64,7 +63,8 @@ export class BatchAppender {
     const tooLarge = commands.findIndex(({ length }) => length > this.#options.maxCommandBytes)
     if (tooLarge === 0 && raft.role === 'leader') return { accepted: 0, first: ORIGIN }
     const valid = tooLarge < 0 ? commands.length : tooLarge
-    const count = urgent === true ? valid : admitCommands(stateOf(raft), valid)
-    return raft.propose(count === commands.length ? commands : commands.slice(0, count))
+    const isUrgent = urgent === true
+    const count = isUrgent ? valid : raft.admit(valid).count
+    return raft.propose(commands.slice(0, count), { isUrgent })
   }
 }

@@ -175,6 +175,11 @@ export class Proposals<Result> {
     this.#isPaused = false
   }
 
+  /** Resumes before the next tick. Otherwise, a follower whose ticks come earlier could always refill the leader's log. */
+  retryIfSmall(): void {
+    if (this.#queue.bytes <= MAX_URGENT_BYTES) this.retry()
+  }
+
   /** Records that the proposals were appended at consecutive indexes, starting at `first`. */
   place(proposals: readonly Proposal<Result>[], first: Position): void {
     let { index } = first
