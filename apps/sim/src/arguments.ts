@@ -54,7 +54,7 @@ export const USAGE = `Runs deterministic cluster simulations with fault injectio
   --machine groups                  several Raft groups per process, on the shared transport and storage
   --machine mistakes                replicas: deploying a buggy release, followed by a fix
   --machine tables                  tables: conflicts, overload, restores and lost responses
-  --machine liveness                sustained load on slow links, with one member permanently faulty
+  --machine liveness                sustained load, with lasting faults on one to three members
   --machine core                    startKvStore: configuration mistakes, leases, watches and mirrors
   --machine backup                  backup agents: crashes, restores, and a slow or failing bucket
   --machine server                  the server: bootstrap, auto-join, rebuilds and address changes

@@ -27,6 +27,20 @@ test.each(['node', 'cluster'] as const)(
     }),
 )
 
+test.each(['node', 'group', 'store'] as const)(
+  'writes resume if a follower lags and another member then fails (API: %s)',
+  (product) =>
+    expectLive({
+      product,
+      voters: 3,
+      load: 'small commands',
+      faults: [
+        { fault: 'hung state machine', role: 'follower' },
+        { fault: 'down', role: 'leader' },
+      ],
+    }),
+)
+
 test('the liveness simulation is deterministic for a given seed', async () => {
   const run = () => simulateLiveness({ seed: 2, traceLines: 100 })
   expect(await run()).toEqual(await run())

@@ -6,27 +6,31 @@ import { Host } from './host.ts'
 import { KEEP_ENTRIES } from './plan.ts'
 import type { World } from './world.ts'
 
-/** A cluster with a healthy majority and one faulty member (`victim`). */
+/** A cluster whose first faulty member is `victim`. The others are `healthy`, unless faults are combined. */
 export class Deployment {
   readonly world: World
   readonly victim: Host
   readonly healthy: readonly Host[]
+  readonly hosts: readonly Host[]
   readonly invariants: Invariants<Host>
   /** Cleared before the final check, to stop the sustained load. */
   hasLoad = true
-  readonly #hosts: readonly Host[]
+  hasFaults = true
+  readonly faultsEnded: Promise<void>
+  #releaseHungCalls = (): void => {}
 
   constructor(world: World) {
     const { voters, victim, priorities } = world.plan
     const founders = ['a', 'b', 'c', 'd', 'e'].slice(0, voters)
     this.world = world
+    this.faultsEnded = new Promise((resolve) => (this.#releaseHungCalls = resolve))
     this.victim = new Host(world, victim === 'learner' ? 'learner' : 'a', founders, priorities[0])
     this.healthy = founders
       .filter((address) => address !== this.victim.address)
       .map((address) => new Host(world, address, founders, priorities[1]))
-    this.#hosts = [this.victim, ...this.healthy]
+    this.hosts = [this.victim, ...this.healthy]
     this.invariants = new Invariants(world, {
-      hosts: () => this.#hosts,
+      hosts: () => this.hosts,
       leaderView: ({ node, clusterId }) => {
         const status = node?.status()
         return status?.role === 'leader' ? { ...status, clusterId } : null
@@ -37,7 +41,7 @@ export class Deployment {
   }
 
   get leader(): Host | undefined {
-    return this.#hosts.find(({ node }) => node?.status().role === 'leader')
+    return this.hosts.find(({ node }) => node?.status().role === 'leader')
   }
 
   /** The highest Raft term among the healthy members. */
@@ -49,12 +53,12 @@ export class Deployment {
   async start(): Promise<void> {
     const { world, victim } = this
     const { plan } = world
-    for (const host of this.#hosts) {
+    for (const host of this.hosts) {
       host.start()
       await world.sleepTimeouts(world.random.next() / 10)
     }
     await world.eventually('all members started', () =>
-      this.#hosts.every(({ node }) => node !== null),
+      this.hosts.every(({ node }) => node !== null),
     )
     if (plan.victim === 'learner' && plan.product === 'node') {
       const peer = { id: victim.id, address: victim.address }
@@ -78,17 +82,28 @@ export class Deployment {
   /** Injects the common faults into all members, and resolves when they serve again. */
   async injectTransientFaults(timeouts: number): Promise<void> {
     const { world, invariants } = this
-    const faults = new Faults(world, { hosts: () => this.#hosts, start: (host) => host.start() })
+    const faults = new Faults(world, { hosts: () => this.hosts, start: (host) => host.start() })
     await invariants.underLoad(() => faults.during(() => world.sleepTimeouts(timeouts)))
     await invariants.checkProgress()
   }
 
-  /** Blocks the faulty member's traffic in the given directions. */
-  cut(...directions: readonly ('incoming' | 'outgoing')[]): void {
+  /** Blocks a member's traffic in the given directions. */
+  cut(host: Host, ...directions: readonly ('incoming' | 'outgoing')[]): void {
     const { network } = this.world
-    for (const { address } of this.healthy) {
-      if (directions.includes('incoming')) network.cut(address, this.victim.address)
-      if (directions.includes('outgoing')) network.cut(this.victim.address, address)
+    for (const { address } of this.hosts.filter((other) => other !== host)) {
+      if (directions.includes('incoming')) network.cut(address, host.address)
+      if (directions.includes('outgoing')) network.cut(host.address, address)
+    }
+  }
+
+  /** Ends every fault of faults.ts. */
+  endFaults(): void {
+    this.hasFaults = false
+    this.#releaseHungCalls()
+    this.world.network.heal()
+    for (const host of this.hosts) {
+      host.disk.beforeWrite = host.beforeApply = host.beforeSnapshot = null
+      host.start()
     }
   }
 

@@ -1,13 +1,11 @@
-import { startMember } from '@coracle/cluster'
 import {
-  bootstrapMembership,
   describeEvent,
   type Message,
   type NodeId,
   RaftError,
   type RaftEvent,
   type RaftNode,
-  startNode,
+  type StateMachine,
   type Transport,
   wrapHandlers,
   wrapStateMachine,
@@ -15,8 +13,9 @@ import {
 } from '@coracle/raft-core'
 import { SimulatedHost } from '../harness/host.ts'
 import type { Process } from '../harness/process.ts'
-import { encodeWrite, SequenceMachine } from '../harness/sequence-machine.ts'
-import { ELECTION_MS, KEEP_ENTRIES, SNAPSHOT_BYTES } from './plan.ts'
+import { SequenceMachine } from '../harness/sequence-machine.ts'
+import { SimulatedFiles } from '../level/files.ts'
+import { type Context, PRODUCTS, type Service } from './products.ts'
 import type { World } from './world.ts'
 
 /**
@@ -25,11 +24,8 @@ import type { World } from './world.ts'
  */
 const MAX_PENDING_OFFERS = 5
 
-/**
- * A simulated host with fault injection. It runs either a plain Raft node or a `@coracle/cluster`
- * member.
- */
-export class Host extends SimulatedHost<RaftNode, World> {
+/** A simulated host with fault injection. */
+export class Host extends SimulatedHost<Service, World> {
   id: NodeId = ''
   isRemoved = false
   /** Number of incoming snapshot transfers started. */
@@ -40,11 +36,14 @@ export class Host extends SimulatedHost<RaftNode, World> {
   beforeChunk: () => Promise<void> = async () => {}
   /** Returns true if an outgoing message should be silently dropped. */
   shouldDrop: (message: Message) => boolean = () => false
-  /** If true, `apply` never completes. */
-  shouldApplyHang = false
+  /** If set, delays each call of `apply`. */
+  beforeApply: ((commands: number) => Promise<void>) | null = null
+  /** If set, delays each snapshot, during which no command is applied. */
+  beforeSnapshot: (() => Promise<void>) | null = null
   readonly #founders: readonly string[]
   readonly #priority: number
   #stateMachine = new SequenceMachine(this.world)
+  #directory: Context['directory'] = { table: new Map(), files: new SimulatedFiles() }
 
   constructor(world: World, address: string, founders: readonly string[], priority: number) {
     super(world, address)
@@ -54,16 +53,16 @@ export class Host extends SimulatedHost<RaftNode, World> {
 
   /** The running node, or null during startup and after a crash. */
   get node(): RaftNode | null {
-    return this.running
+    return this.running?.node ?? null
   }
 
   /** Proposes a command of the given size. Returns undefined if the host is down. */
   propose(write: number, bytes?: number): Promise<unknown> | undefined {
-    return this.node?.propose(encodeWrite(write, bytes))
+    return this.running?.write(write, bytes)
   }
 
   async read(): Promise<readonly number[] | null> {
-    return this.node && (await this.#stateMachine.read(this.node))
+    return this.running && (await this.running.read())
   }
 
   hangNextSnapshot(): void {
@@ -72,62 +71,39 @@ export class Host extends SimulatedHost<RaftNode, World> {
 
   start(): void {
     if (this.isUp) return
+    const { product, stateBytes } = this.world.plan
+    const { table, files } = this.#directory
+    // The previous process must not reach the new one's data.
+    this.#directory = {
+      table: new Map(table),
+      files: files.afterPowerFailure({ keepsEntries: true }),
+    }
+    this.#stateMachine = new SequenceMachine(this.world, stateBytes)
     this.launch({
-      main: async (process, ready) => {
-        const { node, stopped } = await this.#startProduct(process)
-        ready(node)
-        return await stopped
-      },
+      main: (process, ready) =>
+        PRODUCTS[product]({
+          host: this,
+          process,
+          ready,
+          founders: this.#founders,
+          leaderPriority: this.#priority,
+          machine: this.#stateMachine,
+          directory: this.#directory,
+          attach: (id) => this.#attach(id, process),
+          withFaults: (machine) => this.#withFaults(machine),
+          trace: (event) => this.#record(event),
+        }),
       exited: (cause) => this.#stopped(cause),
     })
   }
 
-  async #startProduct(
-    process: Process,
-  ): Promise<{ readonly node: RaftNode; readonly stopped: Promise<unknown> }> {
-    const { world, address } = this
-    const { product, tickMs, stateBytes, snapshotEntries } = world.plan
-    const founders = this.#founders
-    const attach = (id: NodeId): Transport => this.#attach(id, process)
-    const machine = (this.#stateMachine = new SequenceMachine(world, stateBytes))
-    const options = {
-      stateMachine: wrapStateMachine(machine, {
-        apply: (commands) =>
-          this.shouldApplyHang ? new Promise(() => {}) : machine.apply(commands),
-      }),
-      storage: this.openStorage(product === 'cluster' || world.capabilities.storesOwner),
-      environment: process.environment,
-      trace: (event: RaftEvent) => this.#record(event),
-      leaderPriority: this.#priority,
-      tickMs,
-      electionTicks: ELECTION_MS / tickMs,
-      requestTimeoutTicks: (7 * ELECTION_MS) / tickMs,
-      maxMessageBytes: 10_000,
-      maxInflightBytes: 48_000,
-      minBatchBytes: 200,
-      snapshotBytes: SNAPSHOT_BYTES,
-      snapshotEntries,
-      keepEntries: KEEP_ENTRIES,
-    }
-    if (product === 'cluster')
-      return await startMember({
-        ...options,
-        address,
-        founders,
-        network: process.clusterNetwork(attach),
-        log: ({ type, message }) => world.record(`log: ${type}`, `${address}: ${message}`),
-      })
-    const peers = founders.map((id) => ({ id, address: id }))
-    const node = await startNode({
-      ...options,
-      id: address,
-      transport: attach(address),
-      onWarning: (message) => world.record('warning', message),
-      ...(founders.includes(address)
-        ? { membership: bootstrapMembership(peers) }
-        : { contacts: peers }),
+  #withFaults<Result>(machine: StateMachine<Result>): StateMachine<Result> {
+    return wrapStateMachine(machine, {
+      apply: (commands) =>
+        this.beforeApply?.(commands.length).then(() => machine.apply(commands)) ??
+        machine.apply(commands),
+      prepareSnapshot: () => this.beforeSnapshot?.() ?? machine.prepareSnapshot?.(),
     })
-    return { node, stopped: node.stopped }
   }
 
   #attach(id: NodeId, process: Process): Transport {

@@ -5,7 +5,7 @@ export const ELECTION_MS = 1_000
  * Link bandwidth. It is unrealistically low so that small payloads can saturate a link, which keeps
  * the simulation fast.
  */
-export const BYTES_PER_MS = 20
+const BYTES_PER_MS = 20
 export const SNAPSHOT_BYTES = 10_000
 export const KEEP_ENTRIES = 16
 
@@ -27,13 +27,34 @@ export const LOADS: Readonly<
   'large commands': { writers: 1, commandBytes: 40_000, intervalMs: 0 },
 }
 
+/** See faults.ts. */
+export type FaultName =
+  | 'down'
+  | 'partitioned'
+  | 'receives nothing'
+  | 'sends nothing'
+  | 'hung disk'
+  | 'slow disk'
+  | 'stalling disk'
+  | 'slow state machine'
+  | 'hung state machine'
+  | 'long snapshots'
+  | 'pauses'
+  | 'crash loop'
+  | 'broken link'
+
+export interface Step {
+  readonly fault: FaultName
+  /** The role of the affected member when the fault begins. */
+  readonly role: 'leader' | 'follower'
+}
+
 export interface Plan {
   readonly scenario: string
-  /**
-   * The API under test: `startNode` from `@coracle/raft-core` or `startMember` from
-   * `@coracle/cluster`.
-   */
-  readonly product: 'node' | 'cluster'
+  /** The API under test (see products.ts). */
+  readonly product: 'node' | 'cluster' | 'group' | 'store'
+  /** The faults of combined-faults.ts, in order. */
+  readonly faults: readonly Step[]
   readonly voters: number
   /** The initial role of the faulty member. */
   readonly victim: 'leader' | 'follower' | 'learner'
@@ -41,10 +62,14 @@ export interface Plan {
   readonly priorities: readonly [number, number]
   readonly tickMs: number
   readonly roundTripMs: number
+  readonly bytesPerMs: number
   readonly hasBulkLane: boolean
   readonly load: keyof typeof LOADS
   readonly stateBytes: number
   readonly snapshotEntries: number
+  readonly snapshotBytes: number
+  /** `maxUncommittedBytes` and `maxUnappliedBytes`. */
+  readonly backlogBytes: number
 }
 
 /** Generates random simulation parameters. Values in `fixed` take precedence. */
@@ -52,6 +77,7 @@ export function drawPlan(random: Random, fixed: Partial<Plan> & Pick<Plan, 'scen
   const load = fixed.load ?? random.pick(['light', 'saturating', 'large commands'] as const)
   return {
     product: random.pick(['node', 'cluster'] as const),
+    faults: [],
     voters: random.pick([3, 3, 3, 5]),
     victim: random.pick(['leader', 'leader', 'follower', 'learner'] as const),
     priorities: random.pick([
@@ -65,9 +91,12 @@ export function drawPlan(random: Random, fixed: Partial<Plan> & Pick<Plan, 'scen
     // Under heavy load, replicate log entries over a separate connection so that they do not delay
     // heartbeats.
     hasBulkLane: load !== 'light' || random.chance(0.5),
+    bytesPerMs: BYTES_PER_MS,
     load,
     stateBytes: 8_000,
     snapshotEntries: KEEP_ENTRIES,
+    snapshotBytes: SNAPSHOT_BYTES,
+    backlogBytes: 64 << 20,
     ...fixed,
   }
 }

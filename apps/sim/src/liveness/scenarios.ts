@@ -2,7 +2,8 @@ import type { Message } from '@coracle/raft-core'
 import { failureOf } from '../harness/requests.ts'
 import { checkCommitDelay, createBacklog } from './backlog.ts'
 import type { Deployment } from './deployment.ts'
-import { ELECTION_MS, KEEP_ENTRIES, type Plan } from './plan.ts'
+import { FAULTS } from './faults.ts'
+import { ELECTION_MS, type FaultName, KEEP_ENTRIES, type Plan } from './plan.ts'
 
 /**
  * A test scenario in which one member has a persistent fault while the majority stays healthy.
@@ -28,6 +29,9 @@ export interface Scenario {
 const EQUAL = { priorities: [1, 1] } as const
 const LIGHT_LOAD = { ...EQUAL, load: 'light' } as const
 
+const hangDisk = onVictim('hung disk')
+const slowDownDisk = onVictim('stalling disk')
+
 export const SCENARIOS: Readonly<Record<string, Scenario>> = {
   'no fault': { plan: EQUAL, gracePeriod: 0, inject() {} },
   'transient faults': {
@@ -36,9 +40,9 @@ export const SCENARIOS: Readonly<Record<string, Scenario>> = {
     duration: 5,
     inject: (deployment) => deployment.injectTransientFaults(15),
   },
-  'member is down': { inject: ({ victim }) => victim.crash() },
-  'member receives nothing': { inject: (deployment) => deployment.cut('incoming') },
-  'member sends nothing': { inject: (deployment) => deployment.cut('outgoing') },
+  'member is down': { inject: onVictim('down') },
+  'member receives nothing': { inject: onVictim('receives nothing') },
+  'member sends nothing': { inject: onVictim('sends nothing') },
 
   'leader of distant followers is down': {
     plan: { ...EQUAL, victim: 'leader', voters: 3, roundTripMs: 500 },
@@ -52,7 +56,7 @@ export const SCENARIOS: Readonly<Record<string, Scenario>> = {
   },
 
   'member is partitioned': {
-    inject: (deployment) => deployment.cut('incoming', 'outgoing'),
+    inject: onVictim('partitioned'),
     verify({ world, victim }) {
       if (victim.node?.status().leader !== null)
         world.violated('lost leader is reported', `${victim.address} still reports a leader`)
@@ -129,9 +133,7 @@ export const SCENARIOS: Readonly<Record<string, Scenario>> = {
 
   'state machine of the leader hangs': {
     plan: { victim: 'leader', load: 'light' },
-    inject({ victim }) {
-      victim.shouldApplyHang = true
-    },
+    inject: onVictim('hung state machine'),
     verify: checkReplaced,
   },
 
@@ -335,12 +337,8 @@ function loseOccasionally(lostType: Message['type']): Scenario {
   }
 }
 
-function hangDisk({ victim }: Deployment): void {
-  victim.disk.beforeWrite = never
-}
-
-function slowDownDisk({ world, victim }: Deployment): void {
-  victim.disk.beforeWrite = () => world.sleepTimeouts(1.3)
+function onVictim(fault: FaultName): (deployment: Deployment) => void {
+  return (deployment) => FAULTS[fault].inject(deployment, deployment.victim)
 }
 
 function slowDownAllDisks({ world, victim, healthy }: Deployment): void {

@@ -1,5 +1,6 @@
 import { createRandom } from '@coracle/simulator/world'
 import type { Report } from '../report.ts'
+import { CombinedFaults, drawCombination } from './combined-faults.ts'
 import { Deployment } from './deployment.ts'
 import { SustainedLoad } from './load.ts'
 import { drawPlan, type Plan } from './plan.ts'
@@ -7,8 +8,9 @@ import { type Scenario, SCENARIOS } from './scenarios.ts'
 import { World } from './world.ts'
 
 /**
- * Runs sustained load over slow or high-latency links while one member has a persistent fault.
- * Reads and writes must keep completing, leadership must stabilise, and logs must stay bounded.
+ * With odd seeds, runs sustained load over slow or high-latency links while one member has a persistent fault.
+ * Reads and writes must keep completing, leadership must stabilise, and logs must stay bounded. For even seeds,
+ * see combined-faults.ts.
  */
 export function simulateLiveness(options: {
   readonly seed: number
@@ -18,6 +20,12 @@ export function simulateLiveness(options: {
 }): Promise<Report> {
   const { seed, traceLines } = options
   const random = createRandom(`liveness ${seed}`)
+  if (options.plan?.faults !== undefined || (options.plan === undefined && seed % 2 === 0)) {
+    const fixed = { ...drawCombination(random, Math.floor(seed / 2)), ...options.plan }
+    const plan = drawPlan(random, { ...fixed, scenario: 'combined faults' })
+    const world = new World(plan, random, traceLines)
+    return world.run(runCombined(world), { seed, plan })
+  }
   const drawn = random.chance(0.1) ? 'transient faults' : random.pick(Object.keys(SCENARIOS))
   const name = options.plan?.scenario ?? drawn
   const scenario = SCENARIOS[name]
@@ -25,6 +33,12 @@ export function simulateLiveness(options: {
   const plan = drawPlan(random, { scenario: name, ...scenario.plan, ...options.plan })
   const world = new World(plan, random, traceLines)
   return world.run(run(world, scenario), { seed, plan })
+}
+
+async function runCombined(world: World): Promise<void> {
+  const deployment = new Deployment(world)
+  await deployment.start()
+  await new CombinedFaults(deployment).run()
 }
 
 async function run(world: World, scenario: Scenario): Promise<void> {

@@ -1,14 +1,14 @@
 import type { Random } from '@coracle/simulator/world'
 import { HostWorld } from '../harness/world.ts'
-import { BYTES_PER_MS, ELECTION_MS, type Plan } from './plan.ts'
+import { ELECTION_MS, type Plan } from './plan.ts'
 
-/** A world whose links are reliable, with low bandwidth and configurable latency. */
+/** A world whose links are reliable, with configurable bandwidth and latency. */
 export class World extends HostWorld {
   readonly plan: Plan
 
   constructor(plan: Plan, random: Random, traceLines: number) {
-    const { tickMs, roundTripMs, hasBulkLane } = plan
-    const link = { minDelayMs: roundTripMs / 2, bytesPerMs: BYTES_PER_MS }
+    const { tickMs, roundTripMs, bytesPerMs, hasBulkLane } = plan
+    const link = { minDelayMs: roundTripMs / 2, bytesPerMs }
     const network = { ...link, hasBlackHoles: true }
     super(random, traceLines, {
       tickMs,
