@@ -60,10 +60,10 @@ test.each(SAVED)('loads a revocation list: %s', async (_, save) => {
   expect(read?.nextUpdate?.getTime()).toBeGreaterThan(Date.now())
 })
 
-/** Changes the serial number to 1. This breaks the signature, which a list does not check. */
-function renumber({ cert }: Files): string {
+/** Changes the serial number. This breaks the signature, which a list does not check. */
+function renumber({ cert }: Files, serial = Uint8Array.of(1)): string {
   const parsed = AsnConvert.parse(derOf(cert), Certificate)
-  parsed.tbsCertificate.serialNumber = Uint8Array.of(1).buffer
+  parsed.tbsCertificate.serialNumber = serial.buffer
   return toPem('CERTIFICATE', parsed)
 }
 
@@ -75,6 +75,17 @@ test("a list revokes another CA's certificate only if the serial number is rando
   const revokes = (cert: string) => list?.revokes(new X509Certificate(cert))
   expect([own, renumber(random), random.cert].map(revokes)).toEqual([true, false, true])
 })
+
+test.each(['ff', '8001', 'c0ffee0123456789abcdef'])(
+  'a list revokes the negative serial number %s',
+  async (hex) => {
+    const cert = renumber(files, Uint8Array.from(Buffer.from(hex, 'hex')))
+    const other = renumber(files, Uint8Array.of(0xfe))
+    const [list] = await readRevoked(authority.revoke('list.pem', [{ cert }]))
+    const revokes = (pem: string) => list?.revokes(new X509Certificate(pem))
+    expect([cert, other].map(revokes)).toEqual([true, false])
+  },
+)
 
 test('reads every revocation list in a file, and rejects a truncated one', async () => {
   const list = readFileSync(authority.revoke('list.pem', [files]), 'utf8')

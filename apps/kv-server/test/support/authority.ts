@@ -86,7 +86,11 @@ export class Authority implements Disposable {
   ): string {
     const { notBefore } = validity()
     const revokedCertificates = files.map(({ cert }) => {
-      const serial = Buffer.from(new X509Certificate(cert).serialNumber, 'hex')
+      const { raw, serialNumber } = new X509Certificate(cert)
+      // Parsing is too slow for a long list, but Node does not encode a negative number as DER does.
+      const serial = serialNumber.startsWith('-')
+        ? Buffer.from(AsnConvert.parse(raw, Certificate).tbsCertificate.serialNumber)
+        : Buffer.from(serialNumber, 'hex')
       return new RevokedCertificate({
         userCertificate: Uint8Array.from(serial).buffer,
         revocationDate: new Time(notBefore),
