@@ -19,7 +19,8 @@ import { startInWorker } from './thread/main/start-in-worker.ts'
  * - A TypeError or RangeError if an option is unknown or invalid.
  * - `REMOVED` if the member was removed from the cluster.
  * - `WRONG_STORAGE` if the storage belongs to another cluster, was copied from a running member, or is known
- *   to have lost entries. In the last two cases, it stays rejected; see `clearRejection`.
+ *   to have lost entries. In the last two cases, it stays rejected; see `clearRejection`. A restart can
+ *   help only if the error's `reason` is `already-running`.
  * - Any error from `startNode`.
  *
  * @example

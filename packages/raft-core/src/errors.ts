@@ -15,7 +15,7 @@ import type { NodeId } from './types.ts'
  * | `UNAVAILABLE` | n/a | there is no quorum, or a limit was reached; retry later |
  * | `COMPACTED` | n/a | the log no longer contains the requested entries |
  * | `RECOVERY_REFUSED` | no | the requested recovery is unsafe; see the message |
- * | `WRONG_STORAGE` | n/a | the storage is another node's, is rejected or incomplete, or cannot be copied |
+ * | `WRONG_STORAGE` | n/a | the storage is another node's, is rejected or incomplete, or cannot be copied; see `reason` |
  * | `STATE_MISSING` | n/a | the log is compacted, but the snapshot is missing |
  * | `REMOVED` | unknown | the node was removed from the cluster |
  * | `STOPPED` | unknown | the node was disposed, failed or was removed; see `cause` |
@@ -40,6 +40,17 @@ export type RaftErrorCode =
   | 'STOPPED'
 
 /**
+ * Why a member must not run on its storage. A later release may add reasons.
+ *
+ * | reason | meaning | can a restart help? |
+ * |---|---|---|
+ * | `already-running` | another process runs as this member, possibly its predecessor | yes, after that process exits |
+ * | `copy` | the storage is a copy of another process's storage | no |
+ * | `lost-log` | the storage lacks writes that a peer has seen | no |
+ */
+export type WrongStorageReason = 'already-running' | 'copy' | 'lost-log'
+
+/**
  * The error thrown when a Raft operation fails. Match on `code`, because the message may change
  * between releases.
  */
@@ -57,15 +68,37 @@ export class RaftError extends Error {
   readonly code: RaftErrorCode
   /** The leader at the time of the error, or null if unknown. */
   readonly leader: NodeId | null
+  /**
+   * Set only with `WRONG_STORAGE`. If that error has no reason, the storage or the options need a
+   * correction, so a restart does not help.
+   */
+  declare readonly reason?: WrongStorageReason
+  /** The address at which this start found another process running as the same member. */
+  declare readonly runningAt?: string
+  /**
+   * The reason, if it is permanent. Release 0.12 has only this property.
+   *
+   * @internal
+   */
+  declare readonly rejection?: 'copy' | 'lost-log'
 
   constructor(
     code: RaftErrorCode,
     message: string,
-    options: { readonly leader?: NodeId | null; readonly cause?: unknown } = {},
+    options: {
+      readonly leader?: NodeId | null
+      readonly cause?: unknown
+      readonly reason?: WrongStorageReason | undefined
+      readonly runningAt?: string | undefined
+    } = {},
   ) {
     super(message, 'cause' in options ? { cause: options.cause } : undefined)
     this.code = code
-    this.leader = options.leader ?? null
+    const { leader = null, reason, runningAt } = options
+    this.leader = leader
+    if (reason !== undefined) this.reason = reason
+    if (runningAt !== undefined) this.runningAt = runningAt
+    if (reason === 'copy' || reason === 'lost-log') this.rejection = reason
   }
 }
 
@@ -103,6 +136,8 @@ export class InvariantError extends Error {
   }
 
   override readonly name = 'InvariantError'
+  /** Set if a running node has learned that it lost acknowledged entries. A restart does not help. */
+  declare readonly reason?: 'lost-log'
 }
 
 export const LOST_LOG =
@@ -114,8 +149,13 @@ export class LostLogError extends InvariantError {
     recognizeCopies(this, 'LostLogError')
   }
 
+  override readonly reason = 'lost-log'
+  /** Set once the node has rejected its storage. */
+  declare readonly rejection?: 'lost-log'
+
   constructor(advice?: string) {
     super(advice === undefined ? LOST_LOG : `${LOST_LOG}. ${advice}`)
+    if (advice !== undefined) this.rejection = this.reason
   }
 }
 

@@ -74,11 +74,12 @@ export class RejoinCheck {
     try {
       return await this.#awaitPeers()
     } catch (error) {
-      if (!(error instanceof RaftError && 'runningAt' in error)) throw error
+      if (!(error instanceof RaftError && error.reason === 'copy')) throw error
       const { lifetime, data } = this.#context
       const { hardState } = withoutRejection(await data.storage.load())
       const advice = await lifetime.wait(() => this.#rejection.store('copy', hardState))
-      throw new RaftError('WRONG_STORAGE', `${error.message}. ${advice}`)
+      const { message, reason, runningAt } = error
+      throw new RaftError('WRONG_STORAGE', `${message}. ${advice}`, { reason, runningAt })
     }
   }
 

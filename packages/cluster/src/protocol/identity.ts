@@ -47,7 +47,7 @@ function everyMember({ peers, removed }: Membership): readonly Peer[] {
 /**
  * Throws if another process has this member's ID, because duplicate members could vote twice in one
  * term (§5.2). Does not throw in the original process, which is identified by its address in the
- * membership. If the other process has that address, the error has it as `runningAt`.
+ * membership. If the other process has that address, the error's reason is `copy`.
  */
 export function throwIfCopy(self: Peer, listedAddress: string | undefined, replies: Replies): void {
   if (listedAddress === self.address) return
@@ -55,12 +55,13 @@ export function throwIfCopy(self: Peer, listedAddress: string | undefined, repli
   if (others.length === 0) return
   if (listedAddress !== undefined && others.includes(listedAddress)) {
     const message = `member ${self.id} also runs at ${listedAddress}, so this directory is a copy`
-    throw Object.assign(new RaftError('WRONG_STORAGE', message), { runningAt: listedAddress })
+    throw new RaftError('WRONG_STORAGE', message, { reason: 'copy', runningAt: listedAddress })
   }
   // Either directory may be the original, as with two copies of a standalone member.
   throw new RaftError(
     'WRONG_STORAGE',
     `member ${self.id} also runs at ${others[0]}, so one directory is a copy of the other. ${REJECTION_ADVICE.copy}`,
+    { reason: 'already-running', runningAt: others[0] },
   )
 }
 

@@ -33,6 +33,7 @@ test('a rejected copy does not replace its original, unless the operator clears 
   await count(a)
   await copyRunning(a, copy)
   const error = await copy.start(asDuplicate(network)).catch((cause: unknown) => cause)
+  expect(error).toMatchObject({ reason: 'copy', runningAt: 'a' })
   expect(String(error)).toMatch(/also runs at a, so this directory is a copy.*Leave the original/)
   await crashAll([a])
   await expect(copy.start()).rejects.toMatchObject({
@@ -67,7 +68,10 @@ test('a standalone member is not rejected permanently because of its copy', asyn
     await copyStorage(disk.open(), machine.open())
   }
   const kill = copy.startWaiting({ ...asDuplicate(network), founders: ['e', 'absent'] })
-  await expect(original.start({ founders: ['d', 'e'] })).rejects.toThrow('a copy of the other')
+  await expect(original.start({ founders: ['d', 'e'] })).rejects.toMatchObject({
+    message: expect.stringContaining('a copy of the other'),
+    reason: 'already-running',
+  })
   await kill()
   await original.start({ founders: ['d'], voters: 1 })
   expect(await count(original)).toBe(1)

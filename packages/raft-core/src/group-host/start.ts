@@ -11,7 +11,8 @@ import { findOwner } from './replicas/stored-records.ts'
  * in the background, at a limited rate, and earlier if they are requested.
  *
  * Rejects with `WRONG_STORAGE` if the directory is known to be an old copy, or a copy of a running
- * host, with a `StorageError` if it cannot be opened, and if the transport fails to start.
+ * host, with a `StorageError` if it cannot be opened, and if the transport fails to start. After
+ * `WRONG_STORAGE`, a restart can help only if the error's `reason` is `already-running`.
  *
  * @example
  * await using disk = sharedLevelStorage({ location: 'data' })

@@ -430,7 +430,7 @@ export class RunLoop<Result> {
       stored,
       timeout.then(() => rejection.describeUnstored('lost-log', 'the write has timed out')),
     ])
-    throw Object.assign(new LostLogError(advice), { rejection: 'lost-log' })
+    throw new LostLogError(advice)
   }
 
   #iterate(): void {

@@ -42,7 +42,7 @@ describe('after a restore of a, a copy of b that has seen its abandoned writes',
     const b = await restore(hosts, 'b', copy, false)
     await pass(3_000)
     hosts.network.heal()
-    expect(await b.stopped).toMatchObject({ code: 'WRONG_STORAGE' })
+    expect(await b.stopped).toMatchObject({ code: 'WRONG_STORAGE', reason: 'lost-log' })
     expect(await hosts.read('a', 'room')).toEqual(['first', 'a', 'b'])
     expect(hosts.warnings.filter((text) => text.includes('from "b" are dropped'))).toHaveLength(1)
   })
@@ -154,8 +154,10 @@ describe('hosts at new addresses', () => {
       if (!hasRecord) hosts.directory('a').record = null
       await expect(startCopy(hosts, 'a')).rejects.toMatchObject({
         code: 'WRONG_STORAGE',
+        reason: 'copy',
         runningAt: 'a',
       })
+      await expect(startCopy(hosts, 'nowhere')).rejects.toHaveProperty('reason', 'copy')
       await expect(startCopy(hosts, 'nowhere')).rejects.toThrow(/is a copy.*Leave that process/)
     },
   )

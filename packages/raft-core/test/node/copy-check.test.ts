@@ -53,7 +53,11 @@ test.each([
   await using world = await World.of(['a', 'b', 'c'])
   world.transportTraits = { isRunningAt }
   const advice = isStored ? 'marked as rejected' : 'its previous process has not exited yet'
-  await expect(world.restart('a', options)).rejects.toThrow(advice)
+  await expect(world.restart('a', options)).rejects.toMatchObject({
+    message: expect.stringContaining(advice),
+    runningAt: 'at-a',
+    ...(isStored ? { reason: 'copy', rejection: 'copy' } : { reason: 'already-running' }),
+  })
   world.transportTraits = {}
   const [{ status }] = await Promise.allSettled([world.restart('a', options)])
   expect(status).toBe(isStored ? 'rejected' : 'fulfilled')

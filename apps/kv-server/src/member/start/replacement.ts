@@ -86,7 +86,7 @@ function isStateMissing(error: Error): boolean {
 function adviceAfter(error: Error): string | null {
   if (error instanceof StorageError && error.code === 'CORRUPT') return ''
   // The directory is a copy, and its member is healthy.
-  if ('runningAt' in error) return null
+  if (error instanceof RaftError && error.runningAt !== undefined) return null
   if (error instanceof RaftError && error.code === 'WRONG_STORAGE')
     return '; restore its original log, or replace this member of the cluster by a new one'
   // An invariant violation means that the Raft log does not match the entries this member

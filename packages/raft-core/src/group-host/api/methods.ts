@@ -178,6 +178,7 @@ function withGroup(name: string, error: unknown): unknown {
   if (!(error instanceof RaftError) || namesGroup(name, error.message)) return error
   return new RaftError(error.code, inGroup(name, error.message), {
     leader: error.leader,
+    reason: error.reason,
     cause: error,
   })
 }

@@ -257,18 +257,20 @@ export function checkProcess(id: NodeId, owner: NodeId = id): void {
   )
 }
 
-export function rollbackError(id: NodeId, evidence: string): RaftError {
+export function rollbackError(id: NodeId, evidence: string, runningAt?: string): RaftError {
   if (evidence === IS_COPY)
     return new RaftError(
       'WRONG_STORAGE',
       `the directory of the process ${JSON.stringify(id)} is a copy (${evidence}), and is marked as ` +
         'rejected. Leave that process as it is. For a separate system, restore backups. If this is not a ' +
         'copy, or now has its own cluster name, set allowRollback to a new label',
+      { reason: 'copy', runningAt },
     )
   return new RaftError(
     'WRONG_STORAGE',
     `the directory of the process ${JSON.stringify(id)} was lost or is an old copy (${evidence}), so ` +
       'it must not vote in any group. Check the location. If the right directory is lost, start a ' +
       'process with a new id and an empty directory, and move the groups to it. To use an old copy, set allowRollback to a new label',
+    { reason: 'lost-log' },
   )
 }

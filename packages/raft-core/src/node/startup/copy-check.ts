@@ -55,7 +55,7 @@ export async function checkNotCopy(
   if (!namesOtherAddresses(options, storedPeers(stored))) throw duplicateError(id, runningAt)
   const advice = await rejection.store('copy', stored.hardState)
   const message = `${describeDuplicate(id, runningAt)}, so this data is a copy. ${advice}`
-  throw Object.assign(new RaftError('WRONG_STORAGE', message), { runningAt, rejection: 'copy' })
+  throw new RaftError('WRONG_STORAGE', message, { reason: 'copy', runningAt })
 }
 
 /** Calls the transport's method of this name. A call that hangs must not keep a real member from starting. */
@@ -92,7 +92,7 @@ export function duplicateError(id: NodeId, runningAt: string): RaftError {
     `${describeDuplicate(id, runningAt)}, so this process was not started. Either its previous process has ` +
     'not exited yet, or this data is a copy. For a separate system, restore a backup instead, or change ' +
     'the cluster name if your program sets it'
-  return Object.assign(new RaftError('WRONG_STORAGE', message), { runningAt })
+  return new RaftError('WRONG_STORAGE', message, { reason: 'already-running', runningAt })
 }
 
 function describeDuplicate(id: NodeId, address: string): string {

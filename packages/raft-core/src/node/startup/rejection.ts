@@ -77,7 +77,7 @@ export class RejectionRecord {
     const cause = findRejection(stored)
     if (cause === null || this.#isOverridden(stored.hardState)) return
     const message = `${cause === 'copy' ? IS_COPY : LOST_LOG}. ${this.#describe(cause, stored.hardState)}`
-    throw Object.assign(new RaftError('WRONG_STORAGE', message), { rejection: cause })
+    throw new RaftError('WRONG_STORAGE', message, { reason: cause })
   }
 
   /**
@@ -177,5 +177,5 @@ export function withoutRejection(stored: Stored): Stored {
  * @internal
  */
 export function rejectionOf(error: unknown): RejectionCause | undefined {
-  return (error as { readonly rejection?: RejectionCause } | null)?.rejection
+  return (error as Pick<RaftError, 'rejection'> | null)?.rejection
 }
