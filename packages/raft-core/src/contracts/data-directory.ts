@@ -11,6 +11,8 @@ const SYSTEM_FILES: readonly string[] = [
   'icon\r',
 ]
 
+const REPLACE_ADVICE = 'replace this member of the cluster by a new one'
+
 /**
  * Returns true for hidden files, and for files that an operating system or a file manager creates. They
  * are ignored in a data directory.
@@ -38,14 +40,10 @@ export function cleanupError(location: string, name: string, cause: unknown): St
  * @internal
  */
 export function corruptionError(location: string, what: string, cause?: unknown): StorageError {
-  return new StorageError('CORRUPT', describeCorruption(what), {
+  return new StorageError('CORRUPT', `is corrupted: ${what}; ${REPLACE_ADVICE}`, {
     location,
     ...(cause === undefined ? {} : { cause }),
   })
-}
-
-function describeCorruption(what: string): string {
-  return `is corrupted: ${what}; replace this member of the cluster by a new one`
 }
 
 /**
@@ -64,8 +62,9 @@ export const FIRST_START_ADVICE: string =
  * @internal
  */
 export function lostDataError(location: string): StorageError {
-  const what = 'all its data is missing (first check the path, and that the disk is mounted)'
-  const message = describeCorruption(what) + FIRST_START_ADVICE
+  const message =
+    'is missing, or all its data is missing (first check the path, and that the disk is mounted); ' +
+    `${REPLACE_ADVICE}${FIRST_START_ADVICE}`
   return new StorageError('CORRUPT', message, { location })
 }
 

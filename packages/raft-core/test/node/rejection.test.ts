@@ -226,6 +226,10 @@ test('the error for a missing directory explains both the first start and the re
   })
 })
 
+test('the error for a missing directory does not call it corrupted', () => {
+  expect(lostDataError('data').message).toMatch(/^data directory data is missing(?!.*corrupt)/)
+})
+
 test('clearRejection must be a token', async () => {
   await using world = new World()
   const clearRejection = true as never

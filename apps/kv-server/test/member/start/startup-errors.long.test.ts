@@ -148,7 +148,7 @@ describe('startup errors', () => {
     const raft = join(dataDir, 'raft')
     await rm(raft, { recursive: true })
     const refusal = await errorMessageOf(member)
-    expect(refusal).toContain(`data directory ${raft} is corrupted: all its data is missing`)
+    expect(refusal).toContain(`data directory ${raft} is missing, or all its data is missing`)
     expect(refusal).toContain(`etcdctl member remove ${id}`)
     expect(refusal).not.toContain('createIfMissing')
     const url = `http://127.0.0.1:${member.plan.peerPort}`
