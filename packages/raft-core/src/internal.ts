@@ -54,7 +54,6 @@ export { loadSyncPoint } from './node/snapshots/sync-point.ts'
 export {
   cleanupError,
   corruptionError,
-  FIRST_START_ADVICE,
   foreignFileError,
   isFileOfVolume,
   lostDataError,

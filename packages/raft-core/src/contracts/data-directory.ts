@@ -40,21 +40,12 @@ export function cleanupError(location: string, name: string, cause: unknown): St
  * @internal
  */
 export function corruptionError(location: string, what: string, cause?: unknown): StorageError {
-  return new StorageError('CORRUPT', `is corrupted: ${what}; ${REPLACE_ADVICE}`, {
+  return new StorageError('CORRUPT', `is corrupted: ${what}`, {
     location,
+    advice: REPLACE_ADVICE,
     ...(cause === undefined ? {} : { cause }),
   })
 }
-
-/**
- * The suffix of the message of {@link lostDataError}. A program with its own procedure removes it.
- *
- * @internal
- */
-export const FIRST_START_ADVICE: string =
-  ' if it has run before: start a node with a new id, and call replaceMember on the leader, or move ' +
-  'the groups of a host to it. Without a quorum, recover another member instead. ' +
-  'If it has never run, pass createIfMissing: true for its first start only'
 
 /**
  * Creates the error for an existing node whose data directory is empty or missing.
@@ -63,9 +54,12 @@ export const FIRST_START_ADVICE: string =
  */
 export function lostDataError(location: string): StorageError {
   const message =
-    'is missing, or all its data is missing (first check the path, and that the disk is mounted); ' +
-    `${REPLACE_ADVICE}${FIRST_START_ADVICE}`
-  return new StorageError('CORRUPT', message, { location })
+    'is missing, or all its data is missing (first check the path, and that the disk is mounted)'
+  const advice =
+    `${REPLACE_ADVICE} if it has run before: start a node with a new id, and call replaceMember on the ` +
+    'leader, or move the groups of a host to it. Without a quorum, recover another member instead. ' +
+    'If it has never run, pass createIfMissing: true for its first start only'
+  return new StorageError('CORRUPT', message, { location, advice })
 }
 
 /** @internal */

@@ -26,17 +26,38 @@ export class StorageError extends Error {
   readonly code: StorageErrorCode
   /** The data directory. */
   readonly location: string
+  /**
+   * The message without the library's advice, for a program that has its own procedures.
+   *
+   * @internal
+   */
+  declare readonly problem?: string
+  /**
+   * The next step, with which the message ends. Set for `CORRUPT`.
+   *
+   * @internal
+   */
+  declare readonly advice?: string | undefined
 
   constructor(
     code: StorageErrorCode,
     message: string,
-    options: { readonly location: string; readonly cause?: unknown },
+    options: {
+      readonly location: string
+      readonly cause?: unknown
+      /** @internal */
+      readonly advice?: string
+    },
   ) {
+    const { location, advice } = options
+    const problem = `data directory ${location} ${message}`
     super(
-      `data directory ${options.location} ${message}`,
+      advice === undefined ? problem : `${problem}; ${advice}`,
       'cause' in options ? { cause: options.cause } : undefined,
     )
     this.code = code
-    this.location = options.location
+    this.location = location
+    // Not enumerable, because a printed error would repeat its message.
+    Object.defineProperties(this, { problem: { value: problem }, advice: { value: advice } })
   }
 }

@@ -1,8 +1,9 @@
 /** Summarizes an error and its causes in one line for the operator. */
 import { getSystemErrorMap } from 'node:util'
 import { StorageError } from '@coracle/raft-core'
-import { FIRST_START_ADVICE } from '@coracle/raft-core/internal'
 import { OperatorError } from '../operator-error.ts'
+
+export const REPLACE_MEMBER = 'replace this member of the cluster by a new one'
 
 /**
  * Returns the message of the first `OperatorError` or `StorageError` in the cause chain. If there
@@ -11,8 +12,9 @@ import { OperatorError } from '../operator-error.ts'
 export function explain(error: unknown): string {
   const chain = causes(error)
   const known = chain.find((each) => each instanceof OperatorError || each instanceof StorageError)
-  // The server decides by itself whether a start is the first.
-  if (known !== undefined) return known.message.replace(FIRST_START_ADVICE, '')
+  // The library's advice names its own options and methods, which the server does not have.
+  if (known instanceof StorageError && known.advice) return `${known.problem}; ${REPLACE_MEMBER}`
+  if (known !== undefined) return known.message
   const taken = chain.filter((each) => isListenError(each)).find(isPortTaken)
   if (taken !== undefined)
     return `port ${taken.port} on ${taken.address} is already in use by another process`

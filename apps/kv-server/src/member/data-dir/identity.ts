@@ -7,7 +7,7 @@ import { access, chmod, constants, readdir, stat } from 'node:fs/promises'
 import { join } from 'node:path'
 import { StorageError } from '@coracle/raft-core'
 import { memberIdOf } from '@coracle/etcd-api'
-import { isFileOfVolume } from '@coracle/raft-core/internal'
+import { corruptionError, isFileOfVolume } from '@coracle/raft-core/internal'
 import type { Log } from '../../base/log/log.ts'
 import { OperatorError } from '../../base/operator-error.ts'
 import { quoted } from '../../base/text/quoted.ts'
@@ -429,8 +429,7 @@ export async function readIdentity(dataDir: string, files: Files = localFiles): 
   const identity = parse(bytes)
   if (identity !== null) return identity
   throwIfNewerFormat(bytes, dataDir)
-  const why = `is corrupted: ${FILE} cannot be read; replace this member of the cluster by a new one`
-  throw new StorageError('CORRUPT', why, { location: dataDir })
+  throw corruptionError(dataDir, `${FILE} cannot be read`)
 }
 
 function parse(bytes: Uint8Array): Identity | null {

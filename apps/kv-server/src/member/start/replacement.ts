@@ -1,7 +1,7 @@
 /** Builds recovery instructions for a member whose data is lost or corrupted. */
 import { InvariantError, RaftError, StorageError } from '@coracle/raft-core'
 import { type RejectionAdvice, rejectionOf } from '@coracle/raft-core/internal'
-import { causes } from '../../base/log/explain.ts'
+import { causes, REPLACE_MEMBER } from '../../base/log/explain.ts'
 import { quoted } from '../../base/text/quoted.ts'
 import type { ServerConfig } from '../config/config.ts'
 import { readIdentity } from '../data-dir/identity.ts'
@@ -88,9 +88,9 @@ function adviceAfter(error: Error): string | null {
   // The directory is a copy, and its member is healthy.
   if (error instanceof RaftError && error.runningAt !== undefined) return null
   if (error instanceof RaftError && error.code === 'WRONG_STORAGE')
-    return '; restore its original log, or replace this member of the cluster by a new one'
+    return `; restore its original log, or ${REPLACE_MEMBER}`
   // An invariant violation means that the Raft log does not match the entries this member
   // acknowledged. This can happen if the log was restored from an old copy.
   const isBroken = error instanceof InvariantError
-  return isBroken ? '; replace this member of the cluster by a new one' : null
+  return isBroken ? `; ${REPLACE_MEMBER}` : null
 }

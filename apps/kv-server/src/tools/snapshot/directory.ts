@@ -22,7 +22,7 @@ import {
 import { openState } from '../../member/start/state.ts'
 import type { SnapshotSource, SnapshotStatus } from './content.ts'
 import type { Scratch } from './scratch.ts'
-import { stripAdvice, openStoppedLog, type StoppedLog } from './stopped-log.ts'
+import { withoutAdvice, openStoppedLog, type StoppedLog } from './stopped-log.ts'
 
 const REJECTIONS = {
   copy: "the directory was rejected as a copy of a running member's, so it may lack acknowledged writes",
@@ -115,7 +115,7 @@ async function checkIdentityFile(dataDir: string): Promise<readonly string[]> {
   try {
     await readIdentity(dataDir)
   } catch (error) {
-    if (error instanceof StorageError) return [stripAdvice(error)]
+    if (error instanceof StorageError) return [withoutAdvice(error)]
     if ((error as NodeJS.ErrnoException).code !== 'ENOENT') throw error
   }
   return []

@@ -51,7 +51,7 @@ export async function openStoppedLog(dataDir: string, scratch: Scratch): Promise
       throw error
     return {
       ...disposable,
-      damage: stripAdvice(error).replaceAll(to, from),
+      damage: withoutAdvice(error).replaceAll(to, from),
       lastEntry: null,
       stored: null,
       snapshot: null,
@@ -71,12 +71,9 @@ async function readLastPosition(
   return last ?? compacted
 }
 
-/**
- * Removes the member replacement advice from an error message, because it does not apply to a
- * restore.
- */
-export function stripAdvice({ message }: Error): string {
-  return message.replace(/; replace this member.*/, '')
+/** Omits the advice to replace the member, because it does not apply to a restore. */
+export function withoutAdvice({ problem, message }: StorageError): string {
+  return problem ?? message
 }
 
 /**
