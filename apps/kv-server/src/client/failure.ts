@@ -29,6 +29,7 @@ function adviceFor({
   outcome,
   endpoint,
   compactRevision,
+  connectErrors = [],
 }: ClientError): string | null {
   if (outcome === 'unknown')
     return 'The request may have been applied, or may still be: retry it only if it is idempotent.'
@@ -38,9 +39,11 @@ function adviceFor({
     return `Nothing was changed. \`${invocation()} status\` shows which members are missing. A login also needs a quorum; without one, stop a member and run \`${invocation()} inspect\` on its data directory.`
   if (endpoint !== undefined || (code !== Code.UNAVAILABLE && code !== Code.DEADLINE_EXCEEDED))
     return null
-  if (/certificate|\b(?:TLS|SSL)\b/i.test(message))
+  const codes = new Set(connectErrors.map((each) => each.code))
+  // Node and OpenSSL have too many codes for TLS errors to list.
+  if (codes.has('CLOSED_IN_HANDSHAKE') || /certificate|\b(?:TLS|SSL)\b/i.test(message))
     return 'Nothing was changed. Check the scheme of --endpoints, and --cacert, --cert and --key.'
-  if (message.includes('no response'))
+  if (code === Code.DEADLINE_EXCEEDED || codes.has('NO_RESPONSE'))
     return `Nothing was changed. The member may be starting without a quorum: check it with \`${invocation()} status\`.`
   return `Nothing was changed. Name running members with --endpoints or ETCDCTL_ENDPOINTS, or start a local cluster:\n  ${invocation()} cluster`
 }

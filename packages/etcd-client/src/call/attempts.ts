@@ -3,7 +3,14 @@ import { Code } from '@coracle/etcd-protocol'
 import { EtcdError } from '@coracle/etcd-protocol/errors'
 import { omitUndefined } from '../arguments.ts'
 import { onAbort } from './abort.ts'
-import type { Carrier, Connection, Metadata, PendingCall, Stream } from './carrier.ts'
+import {
+  type Carrier,
+  type Connection,
+  type Metadata,
+  NotSentError,
+  type PendingCall,
+  type Stream,
+} from './carrier.ts'
 import { ClientError, markShutdown } from './client-error.ts'
 import { after, type Environment } from './environment.ts'
 import type { Login } from './login.ts'
@@ -288,6 +295,7 @@ export class Attempts implements Disposable {
     return new ClientError(status, {
       outcome: isUnanswered || this.#isInDoubt ? 'unknown' : 'not-applied',
       endpoint: attempt?.connection?.endpoint,
+      connectErrors: status instanceof NotSentError ? status.connectErrors : undefined,
     })
   }
 }

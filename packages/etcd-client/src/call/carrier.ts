@@ -4,6 +4,7 @@
  */
 import { Code, recognizeCopies } from '@coracle/etcd-protocol'
 import { EtcdError } from '@coracle/etcd-protocol/errors'
+import type { ConnectError } from './client-error.ts'
 import type { LocalMember } from './local-member.ts'
 import type { Method } from './methods.ts'
 
@@ -60,7 +61,15 @@ export class NotSentError extends EtcdError {
     recognizeCopies(this, 'NotSentError')
   }
 
-  constructor(message: string) {
+  /**
+   * The error of each address, if no endpoint could be reached.
+   *
+   * @internal
+   */
+  readonly connectErrors: readonly ConnectError[] | undefined
+
+  constructor(message: string, connectErrors?: readonly ConnectError[]) {
     super(Code.UNAVAILABLE, message)
+    this.connectErrors = connectErrors
   }
 }

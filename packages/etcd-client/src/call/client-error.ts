@@ -10,11 +10,23 @@ import { EtcdError } from '@coracle/etcd-protocol/errors'
  */
 export type Outcome = 'not-applied' | 'unknown'
 
+/**
+ * Why a connection to one address failed. `code` is Node's, `NO_RESPONSE` or `CLOSED_IN_HANDSHAKE`.
+ *
+ * @internal
+ */
+export interface ConnectError {
+  readonly code?: string
+  readonly address?: string
+}
+
 interface Details {
   readonly outcome?: Outcome
   readonly endpoint?: string | undefined
   readonly compactRevision?: number
   readonly cause?: unknown
+  /** @internal */
+  readonly connectErrors?: readonly ConnectError[] | undefined
 }
 
 /**
@@ -30,16 +42,24 @@ export class ClientError extends EtcdError {
   declare readonly endpoint?: string
   /** The oldest available revision. Set when a watch fails because its revision was compacted. */
   declare readonly compactRevision?: number
+  /**
+   * The error of each address, if no endpoint could be reached.
+   *
+   * @internal
+   */
+  declare readonly connectErrors?: readonly ConnectError[]
 
   constructor(
     { code, message }: Pick<EtcdError, 'code' | 'message'>,
-    { outcome = 'not-applied', endpoint, compactRevision, cause }: Details = {},
+    { outcome = 'not-applied', endpoint, compactRevision, cause, connectErrors }: Details = {},
   ) {
     super(code, message)
     this.outcome = outcome
     if (endpoint !== undefined) this.endpoint = endpoint
     if (compactRevision !== undefined) this.compactRevision = compactRevision
     if (cause !== undefined) this.cause = cause
+    // Not enumerable, because a printed error would repeat its message.
+    if (connectErrors) Object.defineProperty(this, 'connectErrors', { value: connectErrors })
   }
 }
 

@@ -75,19 +75,16 @@ export async function dial(
   const releases: (() => void)[] = []
   try {
     await new Promise((resolve, reject) => {
-      const fail = (reason: string) => () => reject(new Error(reason))
       const { connectTimeoutMs } = settings
       const closed = (): void => reject(closeError(endpoint, performance.now() - connectedAt))
       socket.on('error', reject).once('close', closed)
       session.once('remoteSettings', resolve).on('error', reject).once('close', closed)
       if (settings.allowStartingMember) promptHandshake(session, endpoint)
       releases.push(
-        after(
-          systemEnvironment,
-          connectTimeoutMs,
-          fail(`no response within ${connectTimeoutMs} ms`),
+        after(systemEnvironment, connectTimeoutMs, () =>
+          reject(dialError('NO_RESPONSE', `no response within ${connectTimeoutMs} ms`)),
         ),
-        onAbort(signal, fail('the client is closed')),
+        onAbort(signal, () => reject(new Error('the client is closed'))),
       )
     })
     signal.throwIfAborted()
@@ -104,9 +101,17 @@ export async function dial(
 }
 
 function closeError({ isSecure }: Endpoint, openMs: number): Error {
-  if (openMs > MAX_REJECTION_MS) return new Error('no response before the connection was closed')
+  if (openMs > MAX_REJECTION_MS)
+    return dialError('NO_RESPONSE', 'no response before the connection was closed')
   const question = isSecure ? 'a client certificate' : 'TLS'
-  return new Error(`closed during the handshake; does it require ${question}?`)
+  return dialError(
+    'CLOSED_IN_HANDSHAKE',
+    `closed during the handshake; does it require ${question}?`,
+  )
+}
+
+function dialError(code: 'NO_RESPONSE' | 'CLOSED_IN_HANDSHAKE', message: string): Error {
+  return Object.assign(new Error(message), { code })
 }
 
 /** A starting member withholds its SETTINGS frame until it receives a request. */

@@ -36,8 +36,8 @@ interface Attempt {
   readonly target: DialTarget
   /** Resolves when the TCP connection is established, or the attempt has failed. */
   readonly reached: Promise<unknown>
-  /** Resolves with null if the target has become the current endpoint, or with an error message. */
-  readonly result: Promise<string | null>
+  /** Resolves with null if the target has become the current endpoint, or with the failure. */
+  readonly result: Promise<{ readonly message: string; readonly error: unknown } | null>
 }
 
 export class NetworkTransport implements Carrier {
@@ -109,9 +109,11 @@ export class NetworkTransport implements Carrier {
       remainders.push(dialRemainingAddresses(attempt, start, race.signal))
     }
     await Promise.all(remainders)
-    const reasons = await Promise.all(results)
-    if (reasons.includes(null)) return
-    const error = new NotSentError(`cannot connect to ${[...new Set(reasons)].join(', ')}`)
+    const failures = await Promise.all(results)
+    if (!failures.every((failure) => failure !== null)) return
+    const reasons = new Set(failures.map(({ message }) => message))
+    const errors = failures.flatMap(({ error }) => (error as AggregateError).errors ?? [error])
+    const error = new NotSentError(`cannot connect to ${[...reasons].join(', ')}`, errors)
     this.#failure = { error, until: performance.now() + REDIAL_PAUSE_MS }
     throw error
   }
@@ -148,7 +150,7 @@ export class NetworkTransport implements Carrier {
       if (!connection.hasCapacity) throw new Error('the server is not accepting streams')
     } catch (error) {
       if (!race.signal.aborted) this.#failOver(target)
-      return `${formatTarget(target)} (${reasonOf(error)})`
+      return { message: `${formatTarget(target)} (${reasonOf(error)})`, error }
     }
     race.abort()
     this.#current = index

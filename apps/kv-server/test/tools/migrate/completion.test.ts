@@ -6,7 +6,10 @@ import type { Target } from '../../../src/tools/migrate/live/target.ts'
 
 /** Loopback connections never time out, so the lookup injects the socket's error. */
 function finishAfter(...reasons: string[]): Promise<void> {
-  const errors = reasons.map((reason) => new Error(`connect ${reason}`))
+  const errors = reasons.map((reason) => {
+    const [, code, address] = /^(\w+) (\S+):\d+/.exec(reason)!
+    return Object.assign(new Error(`connect ${reason}`), { code, address })
+  })
   const lookup = (_host: string, _options: object, respond: () => void) =>
     process.nextTick(respond, new AggregateError(errors))
   vi.spyOn(dns, 'lookup').mockImplementation(lookup as never)

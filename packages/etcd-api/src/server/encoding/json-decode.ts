@@ -95,6 +95,9 @@ function decodeMessage({ type, fields }: Plan, json: unknown, depth: number): ob
   return message
 }
 
+/** An error that already names its field. */
+class FieldError extends JsonError {}
+
 function decodeField({ name, isRepeated, decode }: FieldPlan, json: unknown, depth: number) {
   try {
     if (!isRepeated) return decode(json, depth)
@@ -102,8 +105,8 @@ function decodeField({ name, isRepeated, decode }: FieldPlan, json: unknown, dep
     return json.map((each: unknown) => decode(each, depth))
   } catch (error) {
     // Report only the innermost field name.
-    if (!(error instanceof JsonError) || error.message.includes(':')) throw error
-    throw new JsonError(`${name}: ${error.message}`)
+    if (!(error instanceof JsonError) || error instanceof FieldError) throw error
+    throw new FieldError(`${name}: ${error.message}`)
   }
 }
 

@@ -79,15 +79,19 @@ async function checkStopped(from: Access, { source, sourceUrls }: TargetState): 
     )
 }
 
-/** Precedes each address's reason in a connection error. Node.js may append ` - Local (ADDRESS)`. */
-const REASON_SEPARATOR = /(?<! - Local) \(|; /
+const NOT_LISTENING: readonly unknown[] = ['ECONNREFUSED', 'ENOENT']
 /** `localhost` can resolve to ::1 on a machine without IPv6, where nothing listens either. */
-const NOT_LISTENING = /ECONNREFUSED|ENOENT|(?:EADDRNOTAVAIL|EAFNOSUPPORT|ENETUNREACH) ::1:/
+const NO_IPV6: readonly unknown[] = ['EADDRNOTAVAIL', 'EAFNOSUPPORT', 'ENETUNREACH']
 
 /** One name can stand for several members, so one refusal does not prove that all are stopped. */
-function isRefusedEverywhere({ message }: ClientError): boolean {
-  const [, ...reasons] = message.split(REASON_SEPARATOR)
-  return reasons.length > 0 && reasons.every((reason) => NOT_LISTENING.test(reason))
+function isRefusedEverywhere({ connectErrors = [] }: ClientError): boolean {
+  return (
+    connectErrors.length > 0 &&
+    connectErrors.every(
+      ({ code, address }) =>
+        NOT_LISTENING.includes(code) || (address === '::1' && NO_IPV6.includes(code)),
+    )
+  )
 }
 
 /**
