@@ -3,6 +3,7 @@
  * initial response metadata.
  */
 import type { NodeId } from '@coracle/raft-core'
+import { findCallerMismatch, findPeerMismatch } from '@coracle/raft-core/transport'
 import { Metadata } from '@grpc/grpc-js'
 
 /**
@@ -86,17 +87,9 @@ export function readHello(
     return new Error(
       `no common protocol version: the peer supports ${version}, this node ${VERSIONS}`,
     )
-  if (theirs !== cluster)
-    return new Error(
-      `wrong cluster: node ${from} belongs to ${theirs}, but node ${id} to ${cluster}`,
-    )
-  if (to !== id) return new Error(`wrong node: the peer wants to reach ${to}, this is ${id}`)
-  if (from === id && readIncarnation(metadata) === incarnation)
-    return new Error('the transport has called itself')
-  // `isRunningAt` recognizes a duplicate by the end of this message.
-  if (from === id)
-    return new Error(`duplicate node id: the peer claims to be ${id}, which is this node`)
-  return from
+  const isSelf = readIncarnation(metadata) === incarnation
+  const mismatch = findCallerMismatch({ cluster: theirs, id: from, to, isSelf }, { cluster, id })
+  return mismatch === null ? from : new Error(mismatch)
 }
 
 export function readIncarnation(hello: Metadata): string | null {
@@ -122,9 +115,7 @@ export function replyRejection(metadata: Metadata, cluster: string, peer: NodeId
   const chosen = Number(version)
   if (!(chosen >= MIN_VERSION && chosen <= MAX_VERSION))
     return `the peer chose the unsupported protocol version ${version}`
-  if (theirs !== cluster) return `wrong cluster: the peer belongs to ${theirs}, not to ${cluster}`
-  if (id !== peer) return `wrong node: the peer is ${id}, not ${peer}`
-  return null
+  return findPeerMismatch({ cluster: theirs, id }, { cluster, id: peer })
 }
 
 /** Returns the highest protocol version that both nodes support. Requires a valid handshake. */

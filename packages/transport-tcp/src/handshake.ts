@@ -4,6 +4,7 @@
  */
 import type { NodeId } from '@coracle/raft-core'
 import { Reader, Writer } from '@coracle/raft-core/codec'
+import { findCallerMismatch, findPeerMismatch } from '@coracle/raft-core/transport'
 import { FRAME_HEADER_BYTES, ProtocolError, encodeFrame } from './frame.ts'
 
 /**
@@ -114,22 +115,16 @@ export function findRejection(
 ): string | null {
   if (hello.minVersion > MAX_VERSION || hello.maxVersion < MIN_VERSION)
     return `no common protocol version: the peer supports ${hello.minVersion} to ${hello.maxVersion}, this node ${MIN_VERSION} to ${MAX_VERSION}`
-  if (hello.cluster !== cluster)
-    return `wrong cluster: node ${hello.from} belongs to ${hello.cluster}, but node ${id} to ${cluster}`
-  if (hello.to !== id) return `wrong node: the peer wants to reach ${hello.to}, this is ${id}`
-  if (hello.from === id && incarnation !== undefined && hello.incarnation === incarnation)
-    return 'the transport has called itself'
-  // `isRunningAt` recognizes a duplicate by the end of this message.
-  if (hello.from === id) return `duplicate node id: the peer claims to be ${id}, which is this node`
-  return null
+  const isSelf = incarnation !== undefined && hello.incarnation === incarnation
+  const caller = { cluster: hello.cluster, id: hello.from, to: hello.to, isSelf }
+  return findCallerMismatch(caller, { cluster, id })
 }
 
 /** Validates a handshake reply. Returns the rejection reason, or null if it is valid. */
 export function replyRejection(welcome: Welcome, cluster: string, peer: NodeId): string | null {
   if (welcome.refused !== null) return `refused: ${welcome.refused}`
-  if (welcome.cluster !== cluster)
-    return `wrong cluster: the peer belongs to ${welcome.cluster}, not to ${cluster}`
-  if (welcome.id !== peer) return `wrong node: the peer is ${welcome.id}, not ${peer}`
+  const mismatch = findPeerMismatch(welcome, { cluster, id: peer })
+  if (mismatch !== null) return mismatch
   if (welcome.version < MIN_VERSION || welcome.version > MAX_VERSION)
     return `the peer chose the unsupported protocol version ${welcome.version}`
   return null

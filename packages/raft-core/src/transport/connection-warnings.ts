@@ -2,6 +2,7 @@ import type { Environment } from '../environment.ts'
 import type { NodeId, Peer } from '../types.ts'
 import type { WarningCode } from '../warning-codes.ts'
 import { OUTAGE_MS, quote, type Warn } from '../warnings.ts'
+import { parseMismatch } from './handshake-identity.ts'
 
 /** A moving member can be rejected briefly. With the default backoff, these attempts take two seconds. */
 const REJECTED_ATTEMPTS = 7
@@ -11,9 +12,6 @@ const REJECTED_CALLS = 20
 const HANDSHAKE_REJECTED = 'HANDSHAKE_REJECTED'
 /** Node's codes for failed TLS handshakes, and OpenSSL's for invalid certificates. */
 const TLS_CODE = /^ERR_SSL_|^EPROTO$|CERT|CRL|^UNABLE_TO_|^INVALID_(?:CA|PURPOSE)$/
-/** Every release rejects a call for another id or cluster in these words. The wire has no codes. */
-const WRONG_NODE = /\bwrong node: /
-const WRONG_CLUSTER = /\bwrong cluster: /
 
 /**
  * Creates the error for a handshake that one side has rejected.
@@ -43,12 +41,13 @@ function isRejection(reason: unknown): boolean {
 }
 
 function adviceFor(reason: string): [advice: string, code: WarningCode] {
-  if (WRONG_NODE.test(reason))
+  const mismatch = parseMismatch(reason)
+  if (mismatch === 'node')
     return [
       'If that node replaces the member, call replaceMember. Otherwise, correct the address',
       'ADDRESS_TAKEN',
     ]
-  if (WRONG_CLUSTER.test(reason))
+  if (mismatch === 'cluster')
     return ['Check the address, and that all members have the same cluster name', 'PEER_REJECTED']
   return ["Check both members' certificates and transport options", 'PEER_REJECTED']
 }
