@@ -42,8 +42,11 @@ export interface Transport extends AsyncDisposable {
    * false if there is no response within a few seconds; after ten, the node warns and starts. A shared
    * transport may have been started already, so the transport must not report itself. A negative result
    * may be cached.
+   *
+   * A slow name lookup must not use up the time for the response, unless `isBestEffort` is set. The node
+   * sets it if no address has changed, because a copy would then receive no messages.
    */
-  isRunningAt?(address: string): Promise<boolean>
+  isRunningAt?(address: string, options?: { readonly isBestEffort?: boolean }): Promise<boolean>
 
   /**
    * Returns the seconds until the transport's certificate or one of its issuers expires, or null if

@@ -87,10 +87,13 @@ export class GroupTransport implements Transport, Closable {
     return this.#handlers
   }
 
-  async isRunningAt(address: string): Promise<boolean> {
+  async isRunningAt(
+    address: string,
+    options?: { readonly isBestEffort?: boolean },
+  ): Promise<boolean> {
     // A host has checked its whole directory.
     if (this.generation !== null) return false
-    return (await this.#shared.transport.isRunningAt?.(address)) ?? false
+    return (await this.#shared.transport.isRunningAt?.(address, options)) ?? false
   }
 
   async start(handlers: TransportHandlers): Promise<void> {

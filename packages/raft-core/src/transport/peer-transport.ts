@@ -168,8 +168,11 @@ class PeerTransport<Tls extends PeerTls> implements NetworkTransport<Tls> {
     return this.#options.maxMessageBytes
   }
 
-  async isRunningAt(address: string): Promise<boolean> {
-    return (await this.#duplicates?.finds(address)) ?? false
+  async isRunningAt(
+    address: string,
+    options?: { readonly isBestEffort?: boolean },
+  ): Promise<boolean> {
+    return (await this.#duplicates?.finds(address, options?.isBestEffort)) ?? false
   }
 
   certificateExpirySeconds(): number | null {

@@ -191,6 +191,21 @@ describe('hosts at new addresses', () => {
     await expect(startCopy(hosts, 'a')).rejects.toMatchObject({ runningAt: 'a' })
   })
 
+  test('wait for a slow lookup only if their address has changed', async () => {
+    const hosts = await startWithRoom()
+    const calls: unknown[] = []
+    const isRunningAt = async (...call: unknown[]) => (calls.push(call), false)
+    for (const moved of ['', 'abc']) {
+      await hosts.stop('a')
+      const transport = { ...hosts.network.transport('a'), isRunningAt }
+      await hosts.start('a', { peers: peersOf('abc', moved), transport })
+    }
+    expect(calls).toEqual([
+      ['a', { isBestEffort: true }],
+      ['a', { isBestEffort: false }],
+    ])
+  })
+
   test('use the stored addresses of the hosts that their peers omit', async () => {
     const hosts = await startWithRoom()
     await hosts.stop('abc')

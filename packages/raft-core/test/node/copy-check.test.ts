@@ -63,6 +63,21 @@ test.each([
   expect(status).toBe(isStored ? 'rejected' : 'fulfilled')
 })
 
+test.each([
+  [{}, true],
+  [{ membership: [at('a'), at('b'), at('c'), at('removed')], address: 'at-a' }, true],
+  [{ membership: staged('a'), address: 'at-a', contacts: [at('b', '')] }, true],
+  [{ address: 'new-a' }, false],
+  [{ membership: staged('a') }, false],
+  [{ address: 'at-a', contacts: staged('b') }, false],
+])('with the options %j, the check is best-effort: %s', async (options, isBestEffort) => {
+  await using world = await World.of(['a', 'b', 'c'])
+  const probe = vi.fn<() => Promise<boolean>>(async () => false)
+  world.transportTraits = { isRunningAt: probe }
+  await world.restart('a', options)
+  expect(probe.mock.calls).toEqual([['at-a', { isBestEffort }]])
+})
+
 test('a node warns and starts after ten seconds if isRunningAt hangs', async () => {
   await using world = await World.of(['a', 'b', 'c'])
   world.transportTraits = { isRunningAt: () => new Promise(() => {}) }

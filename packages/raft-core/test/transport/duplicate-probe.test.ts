@@ -1,6 +1,6 @@
-import { expect, test, vi } from 'vitest'
+import { describe, expect, test, vi } from 'vitest'
 import { type CallSelf, DuplicateProbe } from '../../src/transport/duplicate-probe.ts'
-import { unlessAborted } from '../../src/waiting.ts'
+import { sleep, unlessAborted } from '../../src/waiting.ts'
 import { pass, virtualTime } from '../shared-transport/network.ts'
 
 const hang: CallSelf = (_, signal) => unlessAborted(new Promise(() => {}), signal)
@@ -22,4 +22,43 @@ test('concurrent probes of an unresponsive address share one call, and time out'
   await pass(5_000)
   expect(await results).toEqual([false, false])
   expect(call).toHaveBeenCalledOnce()
+})
+
+describe('with a slow name lookup', () => {
+  /** Like a transport, the call waits for the same lookup. */
+  function slowProbe(lookupMs: number) {
+    const found = sleep(virtualTime(), lookupMs, new AbortController().signal).then(() => [])
+    const call: CallSelf = async (_, signal) => {
+      await unlessAborted(found, signal)
+      throw new Error('duplicate node id: the peer claims to be a, which is this node')
+    }
+    return new DuplicateProbe(call, virtualTime(), new AbortController().signal, () => found)
+  }
+
+  test.each([
+    ['a.test:1', 5_000, false, true, 5_000],
+    ['10.0.0.1:1,https://a.test:1', 8_000, false, true, 8_000],
+    ['a.test:1', 60_000, false, false, 9_000],
+    ['a.test:1', 5_000, true, false, 2_000],
+    ['10.0.0.1:1,[::1]:1,unix://a', 5_000, false, false, 2_000],
+  ])(
+    '%s after %i ms (best effort: %s) is found: %s, in %i ms',
+    async (address, lookupMs, isBestEffort, expected, afterMs) => {
+      const results: boolean[] = []
+      void slowProbe(lookupMs)
+        .finds(address, isBestEffort)
+        .then((found) => results.push(found))
+      await pass(afterMs - 200)
+      expect(results).toEqual([])
+      await pass(400)
+      expect(results).toEqual([expected])
+    },
+  )
+
+  test('a best-effort result does not answer a full probe', async () => {
+    const probe = slowProbe(5_000)
+    const results = Promise.all([probe.finds('a.test:1', true), probe.finds('a.test:1')])
+    await pass(6_000)
+    expect(await results).toEqual([false, true])
+  })
 })

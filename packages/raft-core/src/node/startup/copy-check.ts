@@ -51,15 +51,21 @@ export async function checkNotCopy(
 ): Promise<void> {
   const { id } = options
   const runningAt = addressKnownToPeers(stored, id)
-  if (!runningAt || !(await isRunningAt(runningAt, options))) return
-  if (!namesOtherAddresses(options, storedPeers(stored))) throw duplicateError(id, runningAt)
+  const peers = storedPeers(stored)
+  const isBestEffort = hasSameAddresses(options, peers)
+  if (!runningAt || !(await isRunningAt(runningAt, options, isBestEffort))) return
+  if (!namesOtherAddresses(options, peers)) throw duplicateError(id, runningAt)
   const advice = await rejection.store('copy', stored.hardState)
   const message = `${describeDuplicate(id, runningAt)}, so this data is a copy. ${advice}`
   throw new RaftError('WRONG_STORAGE', message, { reason: 'copy', runningAt })
 }
 
 /** Calls the transport's method of this name. A call that hangs must not keep a real member from starting. */
-export async function isRunningAt(address: string, probe: Probe): Promise<boolean> {
+export async function isRunningAt(
+  address: string,
+  probe: Probe,
+  isBestEffort: boolean,
+): Promise<boolean> {
   const { transport, environment, warn, signal } = probe
   if (transport.isRunningAt === undefined) return false
   let stopTimer!: () => void
@@ -71,7 +77,7 @@ export async function isRunningAt(address: string, probe: Probe): Promise<boolea
   })
   try {
     const result = await unlessAborted(
-      Promise.race([transport.isRunningAt(address), timeout]),
+      Promise.race([transport.isRunningAt(address, { isBestEffort }), timeout]),
       signal,
     )
     if (result !== 'timeout') return result
@@ -97,6 +103,19 @@ export function duplicateError(id: NodeId, runningAt: string): RaftError {
 
 function describeDuplicate(id: NodeId, address: string): string {
   return `a member with the id ${quote(id)} and the same cluster name is already running at ${quote(address)}`
+}
+
+/** Whether the options agree with the stored addresses. One new address may lead to another copy. */
+function hasSameAddresses(
+  { id, address = '', configured }: Configuration,
+  peers: readonly Peer[],
+): boolean {
+  const given = new Map(
+    [...configured, { id, address }].flatMap((peer) =>
+      peer.address ? [[peer.id, peer.address]] : [],
+    ),
+  )
+  return peers.every((peer) => (given.get(peer.id) ?? peer.address) === peer.address)
 }
 
 /**
