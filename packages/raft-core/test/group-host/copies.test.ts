@@ -191,6 +191,15 @@ describe('hosts at new addresses', () => {
     await expect(startCopy(hosts, 'a')).rejects.toMatchObject({ runningAt: 'a' })
   })
 
+  test('store no rejection if they have run at their address before', async () => {
+    const hosts = await startWithRoom()
+    await hosts.stop('abc')
+    await startCopy(hosts, 'nowhere')
+    await hosts.stop('a')
+    await expect(startCopy(hosts, 'a')).rejects.toMatchObject({ reason: 'already-running' })
+    await expect(startCopy(hosts, 'nowhere')).resolves.toBeDefined()
+  })
+
   test('wait for a slow lookup only if their address has changed', async () => {
     const hosts = await startWithRoom()
     const calls: unknown[] = []
