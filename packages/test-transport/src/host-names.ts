@@ -1,4 +1,5 @@
 import dns from 'node:dns'
+import { isIP } from 'node:net'
 import { until } from '@coracle/tooling-test-support'
 import { certify } from '@coracle/tooling-test-support/certificates'
 import { expect, onTestFinished, test, vi } from 'vitest'
@@ -39,6 +40,18 @@ export function testHostNames(startNode: StartNode): void {
     const patient = await startNode('d')
     patient.transport.setPeers(peers)
     await until(() => count(patient, 'peer-connected') > 0)
+  })
+
+  test.each([
+    ['first', ['127.0.0.1', '::1']],
+    ['last', ['::1', '127.0.0.1']],
+  ])('connects if only the %s address of a host has a listener', async (position, addresses) => {
+    const found = addresses.map((address) => ({ address, family: isIP(address) }))
+    interceptLookups(`${position}.test`, (respond) => respond(null, found))
+    const [a, b] = [await startNode('a'), await startNode('b')]
+    a.transport.setPeers([{ id: 'b', address: `${position}.test:${b.port}` }])
+    await until(() => a.events.length > 0)
+    expect(a.events[0]).toMatchObject({ type: 'peer-connected' })
   })
 
   test.each([
