@@ -1,9 +1,11 @@
 import { expect, onTestFinished, test, vi } from 'vitest'
 import {
+  checkCallerIdentity,
   checkRenewal,
   checkTlsTypes,
   findTlsMistake,
   mergeTls,
+  outboundTls,
   type PeerTls,
 } from '../../src/transport/tls-options.ts'
 
@@ -47,4 +49,38 @@ test('options that cannot secure a connection are reported', () => {
 
 test.each(['key', 'cert', 'ca'])('a renewal with an empty %s is rejected', (name) => {
   expect(() => checkRenewal({ [name]: '' })).toThrow('were not changed')
+})
+
+test.each<[PeerTls, object]>([
+  [
+    { pfx: 1, whenCalling: { key: 2, cert: 2 } },
+    { key: 2, cert: 2 },
+  ],
+  [{ key: 1, cert: 1, whenCalling: { pfx: 2 } }, { pfx: 2 }],
+  [
+    { key: 1, cert: 1, whenCalling: { cert: 2 } },
+    { key: 1, cert: 2 },
+  ],
+  [{ pfx: 1, whenCalling: { servername: 'b' } }, { pfx: 1 }],
+])('an outbound connection with %j presents only %j', (tls, expected) => {
+  const { key, cert, pfx } = outboundTls(tls)
+  expect({ key, cert, pfx }).toEqual(expected)
+})
+
+test.each<[PeerTls, boolean]>([
+  [{ whenCalling: { key: 2, cert: 2 } }, true],
+  [{ ca: 1, whenCalling: { cert: 2 } }, true],
+  [{ ca: 1, whenCalling: { key: 2, cert: 2 } }, false],
+  [{ whenCalling: { key: 2, cert: 2, rejectUnauthorized: false } }, false],
+  [{ whenCalling: { pfx: 2 } }, false],
+])('pfx with %j lacks a key or CA for outbound connections: %s', (tls, isMistake) => {
+  const mistake = findTlsMistake({ tls: { pfx: 1, ...tls }, mixed: null })
+  expect(mistake).toEqual(isMistake ? expect.stringContaining('replaces pfx') : null)
+})
+
+test("a caller's certificate may match an inherited option of whenCalling", () => {
+  const whenCalling = Object.create({ checkServerIdentity: () => undefined })
+  const certificate = { subject: { CN: 'other' } } as never
+  expect(checkCallerIdentity({}, 'b', certificate)).toBeInstanceOf(Error)
+  expect(checkCallerIdentity({ whenCalling }, 'b', certificate)).toBeUndefined()
 })
