@@ -4,7 +4,7 @@
  *
  * @packageDocumentation
  */
-export { catchRejection, guardCallback, warnOfFailure, warnOnRejection } from './callbacks.ts'
+export { catchRejection, guardCallback, warnOfFailure, warnOnRejection, warnThrough } from './callbacks.ts'
 export type { WarningCode } from './warning-codes.ts'
 export { describeUnknownOption, emitWarning, type Warn, warnUnknownOptions } from './warnings.ts'
 

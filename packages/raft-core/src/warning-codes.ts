@@ -1,8 +1,6 @@
 /**
- * Identifies the kind of a warning. Programs filter by these codes, so never rename or reuse one.
+ * Identifies the kind of a warning. A code is never renamed or reused, but a later release may add codes.
  * `reference/errors.md` in the manual gives the cause and the next step for each.
- *
- * @internal
  */
 export type WarningCode =
   | 'ADDRESS_TAKEN'

@@ -6,9 +6,9 @@ export type Warn = (message: string, code: WarningCode) => void
 
 /**
  * Receives a warning. `code`, such as `NO_LEADER`, is always passed and is stable, whereas `message` may
- * change between releases.
+ * change between releases. A program's own components may pass other codes.
  */
-export type OnWarning = (message: string, code?: string) => void
+export type OnWarning = (message: string, code?: WarningCode | (string & {})) => void
 
 interface Host {
   readonly process?: { emitWarning?(message: string, type: string, code: string): void }

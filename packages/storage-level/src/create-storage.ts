@@ -1,6 +1,6 @@
 import type { AllowUndefined, AsyncStorage, Closable } from '@coracle/raft-core'
 import { LevelStorage } from './level-storage.ts'
-import { directoryOpener, type LevelStorageOptions } from './options.ts'
+import { directoryOpener, type LevelStorageOptions, warnOf } from './options.ts'
 import { type SharedLevelStorage, sharedStorage } from './shared/shared-storage.ts'
 
 export interface LevelDbStorage extends AsyncStorage {
@@ -35,5 +35,6 @@ export function levelStorage(
 export function sharedLevelStorage(
   options: AllowUndefined<LevelStorageOptions>,
 ): SharedLevelStorage {
-  return sharedStorage(directoryOpener('sharedLevelStorage', options as LevelStorageOptions, true))
+  const open = directoryOpener('sharedLevelStorage', options as LevelStorageOptions, true)
+  return sharedStorage(open, warnOf(options as LevelStorageOptions))
 }

@@ -1,5 +1,6 @@
 import { crc32 } from 'node:zlib'
 import { StorageError } from '@coracle/raft-core'
+import { emitWarning, type Warn } from '@coracle/raft-core/checks'
 import { corruptionError } from '@coracle/raft-core/internal'
 import { CodecError, Reader, Writer } from '@coracle/raft-core/codec'
 import type { CompactionSpace } from './compaction-space.ts'
@@ -35,6 +36,8 @@ interface DatabaseOptions {
   readonly space?: CompactionSpace
   readonly bytesOnDisk?: (() => number) | undefined
   readonly writeBufferBytes?: number | undefined
+  /** Default: a process warning. */
+  readonly warn?: Warn | undefined
 }
 
 /** The records of one storage: an entire database, or one group's part of it. */
@@ -47,6 +50,7 @@ export type Keyspace = Pick<Database, keyof Database>
  */
 export class Database {
   readonly location: string
+  readonly warn: Warn
   readonly files: SnapshotFiles
   /** Measures the directory. A group has no size of its own. */
   readonly bytesOnDisk?: (() => number) | undefined
@@ -71,6 +75,7 @@ export class Database {
 
   constructor(location: string, engine: Engine, options: DatabaseOptions) {
     this.location = location
+    this.warn = options.warn ?? emitWarning
     this.bytesOnDisk = options.bytesOnDisk
     this.#engine = engine
     this.#sync = options.sync
@@ -90,6 +95,7 @@ export class Database {
         fail: (error) => this.fail(error),
       },
       this.#bufferBytes,
+      this.warn,
     )
     this.files =
       options.files ??

@@ -2,6 +2,7 @@ import * as fs from 'node:fs'
 import { mkdir, readdir, stat } from 'node:fs/promises'
 import nodePath, { join } from 'node:path'
 import { StorageError } from '@coracle/raft-core'
+import type { Warn } from '@coracle/raft-core/checks'
 import {
   corruptionError,
   foreignFileError,
@@ -47,6 +48,8 @@ export interface DirectoryOptions {
   readonly snapshotFiles?: boolean
   /** Default: the directory itself. */
   readonly fileSystem?: FileSystem
+  /** Default: a process warning. */
+  readonly warn?: Warn | undefined
 }
 
 /**
@@ -64,7 +67,7 @@ export async function openDirectory(
   if ((await attempt(location, () => readdir(location).catch(ignoreMissing))) === null)
     throw lostDataError(location)
   // Lock first, because a directory that is being written can look corrupt.
-  const lock = await fileSystem.lock?.()
+  const lock = await fileSystem.lock?.(options.warn)
   try {
     return await openLocked(location, options, fileSystem, lock)
   } catch (error) {
@@ -84,6 +87,7 @@ async function openLocked(
     snapshotFiles: isEnabled = true,
     engineName = 'LevelDB',
     writeBufferBytes,
+    warn,
   } = options
   const check = (): Promise<Inspection> => inspect(location, engineName)
   // Retry once, because the check can race with a process that only the engine's lock reveals.
@@ -92,9 +96,9 @@ async function openLocked(
   const engine = await openEngine(location, options, fileSystem)
   try {
     // The engine may start a compaction, which needs space too.
-    await attempt(location, () => removeTemporaryFiles(location, fileSystem))
+    await attempt(location, () => removeTemporaryFiles(location, fileSystem, { warn }))
     const names = await attempt(location, () => fileSystem.list())
-    const files = SnapshotFiles.of({ location, fileSystem, fsync, isEnabled }, names)
+    const files = SnapshotFiles.of({ location, fileSystem, fsync, isEnabled, warn }, names)
     const space = new CompactionSpace(location, fileSystem, engineName)
     const database = new Database(location, engine, {
       sync: fsync,
@@ -102,6 +106,7 @@ async function openLocked(
       lock,
       space,
       writeBufferBytes,
+      warn,
       bytesOnDisk: fileSystem.totalBytes,
     })
     // Sync after opening, or a power loss could resurrect log files that LevelDB just deleted.
@@ -127,7 +132,7 @@ async function openLocked(
  */
 async function openEngine(
   location: string,
-  { createEngine }: DirectoryOptions,
+  { createEngine, warn }: DirectoryOptions,
   fileSystem: FileSystem,
 ): Promise<Engine> {
   const open = async (): Promise<Engine> => {
@@ -141,7 +146,9 @@ async function openEngine(
     const isIoError = error instanceof StorageError && error.code === 'IO_FAILED'
     if (
       !isIoError ||
-      !(await attempt(location, () => removeTemporaryFiles(location, fileSystem, error)))
+      !(await attempt(location, () =>
+        removeTemporaryFiles(location, fileSystem, { engineError: error, warn }),
+      ))
     )
       throw error
     return await open()

@@ -3,6 +3,7 @@ import { type FileHandle, open, readdir, rename, rm, stat, statfs } from 'node:f
 import { join } from 'node:path'
 import { setTimeout } from 'node:timers/promises'
 import { promisify } from 'node:util'
+import type { Warn } from '@coracle/raft-core/checks'
 import { directoryBytes, retryWhileBusy } from '@coracle/raft-core/internal'
 import { ignoreMissing } from './errors.ts'
 import { type DirectoryLock, lockDirectory } from './lock.ts'
@@ -13,7 +14,7 @@ export interface FileSystem {
   /** A snapshot of up to this size stays in the database. */
   readonly maxInlineBytes: number
   /** Absent if no other process can reach the files. */
-  lock?(): Promise<DirectoryLock>
+  lock?(warn?: Warn): Promise<DirectoryLock>
   list(): Promise<readonly string[]>
   /** Creates or empties a file. */
   create(name: string): Promise<OutputFile>
@@ -48,7 +49,7 @@ export function fileSystemAt(location: string): FileSystem {
   const path = (name: string): string => join(location, name)
   return {
     maxInlineBytes: 256 << 10,
-    lock: () => lockDirectory(location),
+    lock: (warn) => lockDirectory(location, warn),
     list: () => withDescriptor(() => readdir(location)),
     async create(name) {
       const file = await withDescriptor(() => open(path(name), 'w', 0o600))

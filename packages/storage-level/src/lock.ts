@@ -11,7 +11,7 @@ import { createServer } from 'node:net'
 import { type as systemName } from 'node:os'
 import { promisify } from 'node:util'
 import { StorageError } from '@coracle/raft-core'
-import { emitWarning } from '@coracle/raft-core/checks'
+import { emitWarning, type Warn } from '@coracle/raft-core/checks'
 import { abstractSocketPath } from '@coracle/raft-core/internal'
 import { lockedError } from './errors.ts'
 
@@ -25,13 +25,16 @@ export interface DirectoryLock {
 }
 
 /** Locks a directory until the lock is released or the thread exits. Rejects with `LOCKED` if it is in use. */
-export async function lockDirectory(location: string): Promise<DirectoryLock> {
+export async function lockDirectory(
+  location: string,
+  warn: Warn = emitWarning,
+): Promise<DirectoryLock> {
   const release = await acquire(location).catch(({ code, message }: NodeJS.ErrnoException) => {
     // The name of an abstract socket has a null byte, which would make a log look like a binary file.
     const cause = Object.assign(new Error(message.replace('\0', '@')), { code })
     if (code === 'EADDRINUSE' || code === 'EAGAIN') throw lockedError(location, cause)
     const warning = `has only the engine's lock, so this process must not copy it or open it twice: ${String(cause)}`
-    emitWarning(new StorageError('IO_FAILED', warning, { location }).message, 'WEAK_LOCK')
+    warn(new StorageError('IO_FAILED', warning, { location }).message, 'WEAK_LOCK')
     return releaseNothing
   })
   let releasing: Promise<void> | null = null

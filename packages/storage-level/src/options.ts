@@ -1,5 +1,12 @@
 import { resolve } from 'node:path'
-import { checkObject, checkOptional, warnUnknownOptions } from '@coracle/raft-core/checks'
+import type { OnWarning } from '@coracle/raft-core'
+import {
+  checkObject,
+  checkOptional,
+  type Warn,
+  warnThrough,
+  warnUnknownOptions,
+} from '@coracle/raft-core/checks'
 import type { Keyspace } from './database.ts'
 import { type DirectoryOptions, openDirectory } from './directory.ts'
 import { type Engine, WRITE_BUFFER_BYTES } from './engine.ts'
@@ -32,6 +39,16 @@ export interface LevelStorageOptions {
    * stop the node. Default true.
    */
   readonly snapshotFiles?: boolean
+  /**
+   * Receives warnings, such as about a file that cannot be deleted or a disk that is too full for a
+   * compaction. Default: a process warning.
+   */
+  readonly onWarning?: OnWarning
+}
+
+/** Returns undefined without `onWarning`, so that each warning keeps its default. */
+export function warnOf({ onWarning }: LevelStorageOptions): Warn | undefined {
+  return onWarning ? warnThrough(onWarning) : undefined
 }
 
 /** Validates the options, and returns a function that opens the directory. */
@@ -41,13 +58,14 @@ export function directoryOpener(
   isShared: boolean,
 ): () => Promise<Keyspace> {
   checkObject('options', options)
-  warnUnknownOptions(caller, options, [
-    'location',
-    'fsync',
-    'createIfMissing',
-    'rocksdb',
-    'snapshotFiles',
-  ])
+  checkOptional(options, { onWarning: 'function' })
+  const warn = warnOf(options)
+  warnUnknownOptions(
+    caller,
+    options,
+    ['location', 'fsync', 'createIfMissing', 'rocksdb', 'snapshotFiles', 'onWarning'],
+    warn,
+  )
   checkOptional(options, { fsync: 'boolean', createIfMissing: 'boolean', snapshotFiles: 'boolean' })
   if (typeof options.location !== 'string' || options.location === '')
     throw new TypeError('location must be the path of a directory')
@@ -55,6 +73,7 @@ export function directoryOpener(
   const rocksdb = options.rocksdb === undefined ? null : checkBinding(options.rocksdb)
   const resolved: DirectoryOptions = {
     isShared,
+    warn,
     fsync: options.fsync ?? true,
     createIfMissing: options.createIfMissing ?? true,
     snapshotFiles: options.snapshotFiles ?? true,

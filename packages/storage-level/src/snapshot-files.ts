@@ -5,7 +5,7 @@
  */
 import { crc32 } from 'node:zlib'
 import { RaftError, StorageError } from '@coracle/raft-core'
-import { emitWarning } from '@coracle/raft-core/checks'
+import { emitWarning, type Warn } from '@coracle/raft-core/checks'
 import {
   checkSpaceForSnapshot,
   cleanupError,
@@ -49,6 +49,7 @@ interface SnapshotFilesOptions {
   readonly fsync: boolean
   /** If false, no file is created, and existing ones are moved into the database. */
   readonly isEnabled: boolean
+  readonly warn?: Warn | undefined
 }
 
 /**
@@ -58,7 +59,10 @@ interface SnapshotFilesOptions {
 export async function removeTemporaryFiles(
   location: string,
   fileSystem: FileSystem,
-  engineError?: Error,
+  {
+    engineError,
+    warn = emitWarning,
+  }: { readonly engineError?: Error; readonly warn?: Warn | undefined } = {},
 ): Promise<boolean> {
   const space = await fileSystem.space()
   // `statfs` does not show a user's quota, and the engines report only the text of a system error.
@@ -69,7 +73,7 @@ export async function removeTemporaryFiles(
     await fileSystem
       .remove(name)
       .catch((cause: unknown) =>
-        emitWarning(cleanupError(location, name, cause).message, 'CLEANUP_FAILED'),
+        warn(cleanupError(location, name, cause).message, 'CLEANUP_FAILED'),
       )
   return names.length > 0
 }
@@ -278,7 +282,8 @@ export class SnapshotFiles {
       await change()
       return true
     } catch (cause) {
-      emitWarning(cleanupError(this.#options.location, name, cause).message, 'CLEANUP_FAILED')
+      const { location, warn = emitWarning } = this.#options
+      warn(cleanupError(location, name, cause).message, 'CLEANUP_FAILED')
       return false
     }
   }

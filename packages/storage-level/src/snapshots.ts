@@ -1,5 +1,5 @@
 import type { SnapshotMeta } from '@coracle/raft-core'
-import { emitWarning } from '@coracle/raft-core/checks'
+import type { Warn } from '@coracle/raft-core/checks'
 import {
   type SnapshotDraft,
   SnapshotManager,
@@ -33,9 +33,11 @@ interface Dependencies {
   readonly collector: GarbageCollector
 }
 
-const abandonedReaders = new FinalizationRegistry<() => Promise<void>>((close) => {
-  close().catch((error: Error) => emitWarning(error.message, 'CLEANUP_FAILED'))
-})
+const abandonedReaders = new FinalizationRegistry<[close: () => Promise<void>, warn: Warn]>(
+  ([close, warn]) => {
+    close().catch((error: Error) => warn(error.message, 'CLEANUP_FAILED'))
+  },
+)
 
 export type Snapshots = SnapshotManager<SnapshotRecord>
 
@@ -130,7 +132,7 @@ class LevelSnapshots implements SnapshotMedium<SnapshotRecord> {
   }
 
   closeIfAbandoned(reader: object, close: () => Promise<void>): void {
-    abandonedReaders.register(reader, close)
+    abandonedReaders.register(reader, [close, this.#parts.database.warn])
   }
 }
 

@@ -1,5 +1,5 @@
 import { setTimeout } from 'node:timers/promises'
-import { emitWarning } from '@coracle/raft-core/checks'
+import { emitWarning, type Warn } from '@coracle/raft-core/checks'
 import { isDiskFull } from '@coracle/raft-core/internal'
 import { type KeyRange, MAX_KEY_BYTES } from './keys.ts'
 
@@ -58,6 +58,7 @@ let lastCompaction: Promise<unknown> = Promise.resolve()
 export class SpaceReclaimer {
   readonly #tables: Tables
   readonly #bufferBytes: number
+  readonly #warn: Warn
   /** By their first key. */
   readonly #ranges = new Map<string, DeletedRange>()
   #addedBytes = 0
@@ -68,7 +69,8 @@ export class SpaceReclaimer {
   #lacksSpace = false
   #isStopped = false
 
-  constructor(tables: Tables, writeBufferBytes: number) {
+  constructor(tables: Tables, writeBufferBytes: number, warn: Warn = emitWarning) {
+    this.#warn = warn
     this.#tables = tables
     this.#bufferBytes = writeBufferBytes
   }
@@ -188,7 +190,7 @@ export class SpaceReclaimer {
 
   /** Retries after further writes, because the engine's own compactions reduce the space that is needed. */
   #postpone(error: Error): void {
-    if (!this.#lacksSpace) emitWarning(error.message, 'DISK_FULL')
+    if (!this.#lacksSpace) this.#warn(error.message, 'DISK_FULL')
     this.#lacksSpace = true
     this.#allowance = SIZES.minimum * this.#bufferBytes
   }

@@ -17,6 +17,7 @@ interface Dependencies {
 /** One group's part of a shared database. Checksums cover the prefix, so records cannot change groups. */
 export class GroupKeyspace implements Keyspace {
   readonly location: string
+  readonly warn: Keyspace['warn']
   readonly files: SnapshotFiles
   readonly #parts: Dependencies
   readonly #writing = new Set<Promise<void>>()
@@ -25,6 +26,7 @@ export class GroupKeyspace implements Keyspace {
   constructor(parts: Dependencies) {
     this.#parts = parts
     this.location = parts.database.location
+    this.warn = parts.database.warn
     this.files = parts.files
   }
 

@@ -1,6 +1,11 @@
 import { type AsyncStorage, type Closable, RaftError } from '@coracle/raft-core'
 import { checkGroupName, type GroupCatalog } from '@coracle/raft-core/internal'
-import { checkObject, checkOptional, warnUnknownOptions } from '@coracle/raft-core/checks'
+import {
+  checkObject,
+  checkOptional,
+  type Warn,
+  warnUnknownOptions,
+} from '@coracle/raft-core/checks'
 import { Database, type Keyspace } from '../database.ts'
 import type { Engine } from '../engine.ts'
 import type { FileSystem } from '../file-system.ts'
@@ -48,7 +53,10 @@ export interface SharedLevelStorage extends AsyncDisposable, Closable {
   readonly catalog?: GroupCatalog
 }
 
-export function sharedStorage(openDatabase: () => Promise<Keyspace>): SharedLevelStorage {
+export function sharedStorage(
+  openDatabase: () => Promise<Keyspace>,
+  warn?: Warn,
+): SharedLevelStorage {
   let opening: Promise<SharedDirectory> | null = null
   let closing: Promise<void> | null = null
   let opened: SharedDirectory | null = null
@@ -77,7 +85,7 @@ export function sharedStorage(openDatabase: () => Promise<Keyspace>): SharedLeve
     group(name, options = {}) {
       checkGroupName(name)
       checkObject('options', options)
-      warnUnknownOptions('group', options, ['createIfMissing'])
+      warnUnknownOptions('group', options, ['createIfMissing'], warn)
       checkOptional(options, { createIfMissing: 'boolean' })
       const { createIfMissing = true } = options
       return new LevelStorage(async () => (await open()).openGroup(name, createIfMissing))

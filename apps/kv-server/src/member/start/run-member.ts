@@ -8,6 +8,7 @@ import { formatEndpoint } from '../config/urls.ts'
 import { loggedDiskSpace } from '../data-dir/disk-space.ts'
 import { localFiles } from '../data-dir/files.ts'
 import { claimDirectory, DirectoryError, recordFence, RemovedError } from '../data-dir/identity.ts'
+import { logWarnings } from '../log-warnings.ts'
 import { systemDns } from '../discovery/dns.ts'
 import { connectionLimits, limitConnections } from '../listen/connection-limits.ts'
 import { withHealthSocket } from '../listen/health-socket.ts'
@@ -143,7 +144,11 @@ async function openResources(
   // Report background errors from the Raft storage. Foreground write errors already stop the node.
   const onError = (error: Error, { isFatal }: { readonly isFatal: boolean }): void =>
     stateMachine.disk?.report({ kind: 'write', file: null, error, isFatal })
-  const storage = await openStorage(config, { waitForSpace: space, onError })
+  const storage = await openStorage(config, {
+    waitForSpace: space,
+    onError,
+    onWarning: logWarnings(log),
+  })
   const transport = await openTransport(config, {
     log,
     security,

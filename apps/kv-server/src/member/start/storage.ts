@@ -1,5 +1,5 @@
 /** Opens the Raft log and snapshot storage in the data directory. */
-import type { Storage } from '@coracle/raft-core'
+import type { OnWarning, Storage } from '@coracle/raft-core'
 import { fileStorage, type FileStorageOptions, isFileStorage } from '@coracle/storage-file'
 import type { ServerConfig } from '../config/config.ts'
 import { readFileNames } from '../data-dir/files.ts'
@@ -18,8 +18,11 @@ export async function openStorage(
   config: Pick<ServerConfig, 'dataDir' | 'storage' | 'fsync'>,
   {
     createIfMissing = false,
+    onWarning,
     ...ofFiles
-  }: Pick<FileStorageOptions, 'createIfMissing' | 'waitForSpace' | 'onError'> = {},
+  }: Pick<FileStorageOptions, 'createIfMissing' | 'waitForSpace' | 'onError'> & {
+    readonly onWarning?: OnWarning
+  } = {},
 ): Promise<MemberStorage> {
   const location = storageLocation(config)
   const options = { location, fsync: config.fsync, createIfMissing }
@@ -28,7 +31,7 @@ export async function openStorage(
   // Loaded lazily, because most members do not use LevelDB.
   const { levelStorage } = await import('@coracle/storage-level')
   // A rollback to 0.8 must work. The server stores a snapshot here only between a restore and its start.
-  return levelStorage({ ...options, snapshotFiles: false })
+  return levelStorage({ ...options, onWarning, snapshotFiles: false })
 }
 
 /**
