@@ -56,6 +56,9 @@ export interface HardState {
   /**
    * The last persisted commit index, which lets a restarted node apply entries before contacting a
    * leader. The value may be stale, because advancing the commit index does not trigger a write.
+   *
+   * It can be any integer up to 2^53 - 1, far beyond the log, because a node marks a rejected storage
+   * or an incomplete copy that way. A storage must return it exactly, and never clamp or truncate it.
    */
   readonly commitIndex: LogIndex
 }

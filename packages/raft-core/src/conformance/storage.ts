@@ -44,8 +44,8 @@ export interface StorageConformance<Disk> {
   /** Corrupts at least one byte of the latest snapshot's data. Called while no storage is open. */
   readonly damageSnapshot?: (disk: Disk) => Promise<void>
   /**
-   * Set to true if the storage locks its disk, so that a second instance fails to open it. Default
-   * false.
+   * Set to true if the storage locks its disk, so that a second instance fails to open it. The
+   * contract requires that if two processes can open the same data. Default false.
    */
   readonly exclusive?: boolean
   /**

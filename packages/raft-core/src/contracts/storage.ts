@@ -29,8 +29,9 @@ export interface Storage extends AsyncDisposable {
    * Loads the persisted state. A new storage returns an empty log and no snapshot. A second call
    * rejects with a TypeError, which prevents two nodes from sharing one storage instance.
    *
-   * If the storage locks its disk, the lock must last until the storage is disposed, even if another
-   * instance in the same process tries to load it.
+   * If two processes can open the same data, `load` must lock it, and reject while another storage holds
+   * the lock. Otherwise, a second process could store a rejection in a running member's storage. The lock
+   * must last until the storage is disposed, even if another instance in the same process tries to load it.
    */
   load(): Promise<Stored>
 
