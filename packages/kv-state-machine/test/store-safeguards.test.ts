@@ -7,12 +7,12 @@ import { startCluster } from './kv-cluster.ts'
 import { SlowFiles } from './on-disk.ts'
 
 describe('on disk', () => {
-  async function start() {
+  async function start(options: { readonly fileBytes?: number } = {}) {
     const disks: SlowFiles[] = []
     const cluster = await startCluster({}, () => {
       const files = new SlowFiles()
       disks.push(files)
-      return durableKvStateMachine(files, { cacheBytes: 0, segmentBytes: 400 })
+      return durableKvStateMachine(files, { cacheBytes: 0, segmentBytes: 400, ...options })
     })
     const { kv, node, leader } = cluster
     for (let key = 0; key < 20; key++) await kv.put(`files/${key}`, 'x'.repeat(1_000))
@@ -48,6 +48,39 @@ describe('on disk', () => {
     const { result } = await node.propose(encodeCommand({ type: 'delete-range', request }))
     expect(result).not.toHaveProperty('deferred')
     expect(result).toHaveProperty('prevKvs.length', 20)
+  })
+
+  test.each([
+    ['first', 'a/'],
+    ['later', 'b/'],
+  ])('a compaction does not remove the %s results of an applied transaction', async (_, prefix) => {
+    const { kv, node, own } = await start({ fileBytes: 400 })
+    const value = 'x'.repeat(40_000)
+    const keys = ['a', 'b'].flatMap((list) => Array.from({ length: 4 }, (_, at) => `${list}/${at}`))
+    for (const key of keys) await kv.put(key, value)
+    await node.snapshot()
+    let resume!: () => void
+    const stalled = new Promise<void>((resolve) => (resume = resolve))
+    const isStalled = new Promise<void>((resolve) => {
+      own.delay = () => {
+        own.delay = async () => {}
+        resolve()
+        return stalled
+      }
+    })
+    const reading = kv.txn({ success: [{ get: { prefix: 'a/' } }, { get: { prefix: 'b/' } }] })
+    await isStalled
+    await kv.delete({ prefix })
+    const { revision } = await kv.put('last', '')
+    await node.propose(encodeCommand({ type: 'compact', request: { revision } }))
+    // Unused files are deleted after a checkpoint.
+    for (const round of 'ab') {
+      await kv.put('last', round)
+      await node.snapshot()
+    }
+    resume()
+    const pairs = (await reading).results.flat()
+    expect(pairs.map(({ keyText, text }) => text === value && keyText)).toEqual(keys)
   })
 
   test('if the results cannot be read, the error says that the transaction was applied', async () => {

@@ -1,4 +1,9 @@
-import { KvError, type KvStateMachine, type StartedKvStore } from '@coracle/kv-state-machine'
+import {
+  KvError,
+  type KvPair,
+  type KvStateMachine,
+  type StartedKvStore,
+} from '@coracle/kv-state-machine'
 import { RaftError } from '@coracle/raft-core'
 import { sleep } from '@coracle/raft-core/internal'
 import type { Process } from '../harness/process.ts'
@@ -64,7 +69,20 @@ export class Clients {
     if (random.chance(0.04)) return this.#kv.put(random.pick(KEYS), value.padEnd(LARGE_VALUE_BYTES))
     if (random.chance(0.3)) return this.#kv.delete({ from: random.pick(KEYS), to: `${PREFIX}g` })
     const keys = KEYS.filter(() => random.chance(0.3))
-    return this.#kv.txn({ success: keys.map((put) => ({ put, value })) })
+    return this.#transact(keys, value)
+  }
+
+  /** Writes the keys, and reads the watched ones before and after that. */
+  async #transact(keys: readonly string[], value: string): Promise<void> {
+    const success = [{ get: WATCHED }, ...keys.map((put) => ({ put, value })), { get: WATCHED }]
+    const { results, revision } = await this.#kv.txn({ success })
+    const check = (pairs: readonly KvPair[] = [], at: number): void => {
+      const actual = pairs.map(describePair).join()
+      if (actual !== [...this.#shared.history.at(at).pairs.values()].join())
+        this.#violated('exact transaction', `read "${actual}" at revision ${at}`)
+    }
+    check(results[0], keys.length > 0 ? revision - 1 : revision)
+    check(results.at(-1), revision)
   }
 
   async #holdLease(): Promise<void> {
