@@ -213,10 +213,10 @@ const OWN_OPTIONS: Record<Exclude<keyof MemberOptions<unknown>, keyof NodeOption
 }
 
 /** @internal */
-export const MEMBER_OPTIONS: readonly string[] = Object.keys({
+export const MEMBER_OPTIONS = Object.keys({
   ...OWN_OPTIONS,
   ...resolveOptions({}),
-})
+}) as readonly (keyof MemberOptions<unknown>)[]
 
 /**
  * Validates the options and applies defaults. Throws a TypeError or RangeError that names the

@@ -134,5 +134,5 @@ function split<Result>(
   const [options, callback] = rest.length === 1 ? [{}, ...rest] : rest
   checkType('callback', callback, 'function')
   checkOptions(options, known)
-  return [copyOptions(options, known), callback]
+  return [copyOptions(options, ['signal', 'value']), callback]
 }

@@ -115,7 +115,7 @@ const OPTIONS = [
   'logRedactionSecret',
   'backup',
   'platform',
-]
+] as const
 const UNSUPPORTED = ['storage', 'environment']
 const LOCK_RETRY_MS = 50
 const RETENTION_MS = 300_000

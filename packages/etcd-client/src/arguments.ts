@@ -26,13 +26,20 @@ export function omitUndefined<Options extends object>(options: Options): Options
   return Object.fromEntries(given) as Options
 }
 
+type KeysOf<Options> = Options extends unknown ? keyof Options & string : never
+
+/** Fails to compile unless the literal type `Name` includes every option. The error names the missing ones. */
+type Complete<Options, Name> = [KeysOf<Options>] extends [string extends Name ? never : Name]
+  ? unknown
+  : { readonly missing: Exclude<KeysOf<Options>, Name> }
+
 /**
  * Copies a caller's own properties, and the inherited ones with these names. A spread would silently drop
  * a getter of a class.
  */
-export function copyOptions<Options extends object>(
+export function copyOptions<Options extends object, const Name extends string>(
   options: Options,
-  names: readonly string[],
+  names: readonly Name[] & NoInfer<Complete<Options, Name>>,
 ): Options {
   const copy = { ...options }
   for (const name of names)

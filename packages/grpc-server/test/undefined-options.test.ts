@@ -1,8 +1,9 @@
 import { once } from 'node:events'
 import tls from 'node:tls'
 import { certify } from '@coracle/tooling-test-support/certificates'
+import type { NodeTlsOption } from '@coracle/raft-core/transport'
 import { inherited, withUndefined } from '@coracle/tooling-test-support/options'
-import { expect, onTestFinished, test } from 'vitest'
+import { expect, expectTypeOf, onTestFinished, test } from 'vitest'
 import { grpcServer } from '../src/index.ts'
 import { copyServerOptions, resolveLimits } from '../src/options.ts'
 
@@ -37,6 +38,8 @@ test('setSecureContext keeps the options that are undefined', async () => {
 })
 
 test('a server keeps inherited options, also for TLS', () => {
+  type Name = keyof NonNullable<Parameters<typeof copyServerOptions>[0]['tls']>
+  expectTypeOf<Exclude<Name, NodeTlsOption>>().toBeNever()
   const options = { services: {}, listen: [], tls: inherited({ requestCert: true }) }
   expect({ ...copyServerOptions(inherited(options)).tls }).toEqual({ requestCert: true })
 })

@@ -39,6 +39,27 @@ test('reconfigure and TLS use inherited options', async () => {
     expect(options).toMatchObject({ ca: 'authority' })
 })
 
+const TLS: Record<keyof PeerTls, unknown> = {
+  key: 'key',
+  cert: 'cert',
+  pfx: 'pfx',
+  ca: 'ca',
+  requestCert: false,
+  rejectUnauthorized: false,
+  secureOptions: 1,
+  servername: 'name',
+  verifyCallerHost: true,
+  checkCaller() {},
+  checkServerIdentity() {},
+  explain() {},
+  whenCalling: { servername: 'other' },
+}
+
+test.each(Object.entries(TLS))('a renewal keeps and applies an inherited tls.%s', (name, value) => {
+  const tls: PeerTls = Object.create({ [name]: value })
+  expect([mergeTls(tls, {}), mergeTls({}, tls)]).toEqual([{ [name]: value }, { [name]: value }])
+})
+
 test('a read uses maxLagMs if atLeast is undefined', async () => {
   await using world = await World.of(['a'])
   const consistency = { atLeast: undefined, maxLagMs: 1_000 }

@@ -104,12 +104,14 @@ const DEFAULT_ABSENCE_MS = 30_000
  */
 const CHECKS_PER_SNAPSHOT = 10
 
-export const REPLICA_OPTIONS: readonly string[] = [
+const OWN_OPTIONS = ['warnStateBytes', 'onDivergence', 'wallClock'] as const
+type LimitName = keyof typeof DEFAULT_LIMITS
+type OptionName = (typeof MEMBER_OPTIONS)[number] | LimitName | (typeof OWN_OPTIONS)[number]
+
+export const REPLICA_OPTIONS: readonly OptionName[] = [
   ...MEMBER_OPTIONS,
-  ...Object.keys(DEFAULT_LIMITS),
-  'warnStateBytes',
-  'onDivergence',
-  'wallClock',
+  ...(Object.keys(DEFAULT_LIMITS) as LimitName[]),
+  ...OWN_OPTIONS,
 ]
 
 /**

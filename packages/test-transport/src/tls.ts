@@ -3,6 +3,7 @@ import { get } from 'node:https'
 import { connect } from 'node:net'
 import type { DetailedPeerCertificate, PeerCertificate } from 'node:tls'
 import { until } from '@coracle/tooling-test-support'
+import { inherited } from '@coracle/tooling-test-support/options'
 import { captureWarnings } from '@coracle/tooling-test-support/warnings'
 import { expect, onTestFinished, test, vi } from 'vitest'
 import { certify, resumesSession } from '@coracle/tooling-test-support/certificates'
@@ -117,6 +118,16 @@ export function testTls(startNode: StartNode, absentServerName: string | false):
   test('renewTls rejects a checkCaller that is not a function', async () => {
     const { transport } = await startNode('b', { tls })
     expect(() => transport.renewTls({ checkCaller: true as never })).toThrow(/checkCaller/)
+  })
+
+  test('an inherited checkCaller still rejects a caller after renewTls', async () => {
+    const guarded = inherited({ ...tls, checkCaller: () => Promise.reject(new Error('forbidden')) })
+    const node = await startNode('b', { tls: guarded })
+    node.transport.renewTls(identity)
+    const caller = await startNode('a', { tls })
+    caller.transport.setPeers([{ id: 'b', address: node.address }])
+    await until(() => caller.events.length > 0)
+    expect(caller.events[0]).toMatchObject({ type: 'peer-unreachable' })
   })
 
   test('renewTls rejects a client certificate with the wrong key', async () => {

@@ -1,7 +1,9 @@
+import type { PeerTlsOption } from '@coracle/raft-core/transport'
 import { refusals } from '@coracle/test-transport'
 import { until } from '@coracle/tooling-test-support'
-import { expect, test } from 'vitest'
+import { expect, expectTypeOf, test } from 'vitest'
 import { certify } from '@coracle/tooling-test-support/certificates'
+import type { TlsMaterial } from '../src/options.ts'
 import { call, hello, startNode } from './nodes.ts'
 
 const identity = certify('b', '127.0.0.1')
@@ -24,4 +26,9 @@ test('a node traces a connection with an untrusted certificate', async () => {
   stranger.transport.setPeers([{ id: 'b', address: node.address }])
   await until(() => refusals(node).length > 0)
   expect(node.received).toEqual([])
+})
+
+test('every TLS option is copied, even if it is inherited', () => {
+  type Name = keyof TlsMaterial | keyof NonNullable<TlsMaterial['whenCalling']>
+  expectTypeOf<Exclude<Name, PeerTlsOption>>().toBeNever()
 })

@@ -13,8 +13,9 @@ const OPTIONS = [
   'keyFile',
   'scratch',
   'env',
+  'platform',
   'user',
-]
+] as const
 
 type Server = Pick<EmbeddedServer, 'connect'>
 

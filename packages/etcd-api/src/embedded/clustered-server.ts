@@ -13,13 +13,13 @@ import {
   systemEnvironment,
 } from '@coracle/raft-core'
 import { sleep } from '@coracle/raft-core/internal'
-import { checkFunction, omitUndefined } from '@coracle/raft-core/checks'
+import { checkFunction, copyOptions, omitUndefined } from '@coracle/raft-core/checks'
 import { hasUnappliedAuthChange } from '../services/access/unapplied-auth.ts'
 import { etcdMetrics } from '../services/metrics/etcd-metrics.ts'
 import { memberIdOf } from '../protocol/ids.ts'
 import { embeddedAccess } from '../server/http/access-control.ts'
 import { type EtcdServerOptions, type RunningEtcdServer, serveEtcd } from '../server/server.ts'
-import { copyServerOptions, warnUnknownServerOptions } from '../services/options/unknown-options.ts'
+import { SERVER_OPTIONS, warnUnknownServerOptions } from '../services/options/unknown-options.ts'
 import { Clients } from './clients.ts'
 import type { Controls } from './controls.ts'
 import { checkEmbedded, type EmbeddedOptions, type Member, publish } from './member.ts'
@@ -97,7 +97,12 @@ export async function startClusteredServer<Started extends StartedMember>(
 ): Promise<ClusteredServer<Started>> {
   checkEmbedded(options)
   warnUnknownServerOptions('startServer', options, ['parts'])
-  const { cluster, listen = [], parts, ...rest } = copyServerOptions(options)
+  const {
+    cluster,
+    listen = [],
+    parts,
+    ...rest
+  } = copyOptions(options, [...SERVER_OPTIONS, 'parts'])
   const others = omitUndefined(rest)
   checkFunction('cluster', cluster)
   if ('storage' in others)

@@ -1,9 +1,9 @@
 /** An in-process test cluster whose members can be stopped, restarted and partitioned. */
 import { systemEnvironment } from '@coracle/raft-core'
-import { checkArray, checkInteger } from '@coracle/raft-core/checks'
+import { checkArray, checkInteger, copyOptions } from '@coracle/raft-core/checks'
 import type { EtcdId } from '../protocol/ids.ts'
 import type { InProcessClient } from '../server/in-process/client.ts'
-import { copyServerOptions, warnUnknownServerOptions } from '../services/options/unknown-options.ts'
+import { SERVER_OPTIONS, warnUnknownServerOptions } from '../services/options/unknown-options.ts'
 import { Clients } from './clients.ts'
 import { type Controls, controls } from './controls.ts'
 import { checkEmbedded, type EmbeddedOptions, type Member, publish } from './member.ts'
@@ -75,7 +75,10 @@ export async function startCluster(options: StartClusterOptions = {}): Promise<E
   checkInteger('members', size, 1)
   if (size > MAX_MEMBERS)
     throw new RangeError(`members must be at most ${MAX_MEMBERS}, not ${size}`)
-  const group = new MemberGroup(size, { ...copyServerOptions(options), environment })
+  const group = new MemberGroup(size, {
+    ...copyOptions(options, [...SERVER_OPTIONS, 'members']),
+    environment,
+  })
   try {
     await group.restore()
     for (const { member, name } of group.slots) await publish(member as Member, name)

@@ -1,11 +1,11 @@
 /** Starts an in-process server, either standalone for tests and tools or as a cluster member. */
 import { bootstrapMembership, type Storage, systemEnvironment } from '@coracle/raft-core'
-import { checkMethods, omitUndefined } from '@coracle/raft-core/checks'
+import { checkMethods, copyOptions, omitUndefined } from '@coracle/raft-core/checks'
 import { memoryStorage } from '@coracle/storage-memory'
 import { memoryNetwork } from '@coracle/transport-memory'
 import { clusterId, memberId, nodeIdOf } from '../protocol/ids.ts'
 import type { RunningEtcdServer } from '../server/server.ts'
-import { copyServerOptions, warnUnknownServerOptions } from '../services/options/unknown-options.ts'
+import { SERVER_OPTIONS, warnUnknownServerOptions } from '../services/options/unknown-options.ts'
 import { Clients } from './clients.ts'
 import {
   type ClusteredServer,
@@ -74,7 +74,11 @@ export async function startServer(
 
 async function startAlone(options: StartServerOptions): Promise<EmbeddedServer> {
   warnUnknownServerOptions('startServer', options, ['storage'])
-  const { storage: givenStorage, listen = [], ...others } = copyServerOptions(options)
+  const {
+    storage: givenStorage,
+    listen = [],
+    ...others
+  } = copyOptions(options, [...SERVER_OPTIONS, 'storage'])
   const id = memberId([PEER_URL], CLUSTER_TOKEN)
   const storage = givenStorage ?? memoryStorage()
   const transport = memoryNetwork().transport(nodeIdOf(id))

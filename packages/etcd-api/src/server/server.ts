@@ -12,8 +12,8 @@ import {
   grpcServer,
 } from '@coracle/grpc-server'
 import { type TaskScheduler, taskScheduler } from '@coracle/kv-state-machine'
-import { checkArray, checkOptional, emitWarning } from '@coracle/raft-core/checks'
-import { copyServerOptions, warnUnknownServerOptions } from '../services/options/unknown-options.ts'
+import { checkArray, checkOptional, copyOptions, emitWarning } from '@coracle/raft-core/checks'
+import { SERVER_OPTIONS, warnUnknownServerOptions } from '../services/options/unknown-options.ts'
 import { InFlightCalls } from './in-process/in-flight-calls.ts'
 import { type InProcessClient, inProcessClient } from './in-process/client.ts'
 import { InProcessTransport } from './in-process/in-process-transport.ts'
@@ -158,7 +158,7 @@ export async function etcdServer(options: EtcdServerOptions): Promise<RunningEtc
   checkArray('listen', options?.listen)
   if (options.listen.length === 0) throw new RangeError('listen must have at least one address')
   warnUnknownServerOptions('etcdServer', options)
-  return serveEtcd(copyServerOptions(options))
+  return serveEtcd(copyOptions(options, SERVER_OPTIONS))
 }
 
 /** Like `etcdServer`, but allows an empty `listen` for in-process use. */

@@ -4,6 +4,7 @@ import { METHODS } from '@coracle/etcd-protocol'
 import type { AlarmType } from '@coracle/kv-state-machine'
 import { autoCompactor } from '@coracle/kv-state-machine/maintenance'
 import type { Closable, NodeId } from '@coracle/raft-core'
+import { copyOptions } from '@coracle/raft-core/checks'
 import { authService } from './auth/auth-service.ts'
 import { serviceContext } from './context/context.ts'
 import type { ForwardedAnswer } from './options/forwarding.ts'
@@ -42,7 +43,7 @@ import { serverMetrics } from './metrics/server-metrics.ts'
 import { workMetrics } from './metrics/work-metrics.ts'
 import { migrationService } from './migration/migration-service.ts'
 import { type EtcdServicesOptions, resolveOptions } from './options/options.ts'
-import { copyServerOptions, warnUnknownServerOptions } from './options/unknown-options.ts'
+import { SERVER_OPTIONS, warnUnknownServerOptions } from './options/unknown-options.ts'
 import { watchService } from './watch/watch-service.ts'
 import type { WatchSession } from './watch/watch-session.ts'
 
@@ -91,7 +92,7 @@ export interface MemberServices extends EtcdServices, Closable {
 }
 
 export function memberServices(options: EtcdServicesOptions): MemberServices {
-  const resolved = resolveOptions(copyServerOptions(options))
+  const resolved = resolveOptions(copyOptions(options, SERVER_OPTIONS))
   const metrics = options.metrics ?? etcdMetrics(options)
   const { registry } = metrics
   const counted = rpcMetrics(registry)

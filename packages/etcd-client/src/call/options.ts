@@ -48,13 +48,7 @@ export interface TracedOptions extends CallOptions {
   readonly encoded?: Uint8Array
 }
 
-export const CALL_OPTIONS: readonly (keyof CallOptions)[] = [
-  'signal',
-  'timeoutMs',
-  'metadata',
-  'waitForReady',
-  'retry',
-]
+export const CALL_OPTIONS = ['signal', 'timeoutMs', 'metadata', 'waitForReady', 'retry'] as const
 
 export interface User {
   readonly name: string
@@ -98,7 +92,7 @@ export interface ClientOptions {
 }
 
 /** @internal */
-export const CLIENT_OPTIONS: readonly (keyof ClientOptions)[] = [
+export const CLIENT_OPTIONS = [
   'namespace',
   'user',
   'timeoutMs',
@@ -106,7 +100,7 @@ export const CLIENT_OPTIONS: readonly (keyof ClientOptions)[] = [
   'waitForReady',
   'retry',
   'trace',
-]
+] as const
 
 export interface Settings {
   readonly namespace: Namespace

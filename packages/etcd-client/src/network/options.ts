@@ -109,7 +109,20 @@ const TLS_OPTIONS = [
   'rejectUnauthorized',
   'checkServerIdentity',
   'allowPartialTrustChain',
-]
+  'ALPNCallback',
+  'clientCertEngine',
+  'dhparam',
+  'ecdhCurve',
+  'honorCipherOrder',
+  'privateKeyEngine',
+  'privateKeyIdentifier',
+  'secureOptions',
+  'secureProtocol',
+  'sessionIdContext',
+  'sessionTimeout',
+  'sigalgs',
+  'ticketKeys',
+] as const
 
 function parseTls(given: ClientTls): ConnectionOptions {
   checkObject('tls', given)

@@ -89,7 +89,7 @@ function planOf(keys: Keys, options: WatchOptions): Plan {
       progressIntervalMs === undefined
         ? undefined
         : positive('progressIntervalMs', progressIntervalMs),
-    options: copyOptions(options, CALL_OPTIONS),
+    options: copyOptions(options as CallOptions, CALL_OPTIONS),
   }
 }
 

@@ -7,6 +7,7 @@ import {
 } from '@coracle/raft-core'
 import { copyOptions } from '@coracle/raft-core/checks'
 import { CodecError } from '@coracle/raft-core/codec'
+import { RESTORE_OPTIONS } from '@coracle/raft-core/internal'
 import { bumpRevision } from './bump-revision.ts'
 
 /**
@@ -25,14 +26,7 @@ export function restoreKvStore(
 ): Promise<void> {
   const bump: FirstCommands = (data) =>
     bumpRevision({ environment: options.environment })(data).catch(explain)
-  const given = copyOptions(options, [
-    'id',
-    'address',
-    'membership',
-    'restoredAt',
-    'environment',
-    'signal',
-  ])
+  const given = copyOptions(options, RESTORE_OPTIONS)
   return restoreNode(storage, backup, { ...given, firstCommands: options?.firstCommands ?? bump })
 }
 

@@ -34,13 +34,14 @@ export {
 export { applyPartialChains } from './partial-chains.ts'
 export { listenError, type Listening, placeToCall, type Security } from './places.ts'
 export { peerSocketOptions, type PeerSocketOptions } from './socket-options.ts'
-export { copyTlsOptions, warnUnknownTlsOptions } from './tls-option-names.ts'
+export { copyTlsOptions, type NodeTlsOption, warnUnknownTlsOptions } from './tls-option-names.ts'
 export {
   authorizeCaller,
   checkCallerIdentity,
   inboundTls,
   mergeTls,
   outboundTls,
+  type PeerTlsOption,
   withoutResumption,
 } from './tls-options.ts'
 export { Calling } from './deprecated.ts'

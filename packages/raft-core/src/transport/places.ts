@@ -19,8 +19,14 @@ export type Listening = Place & {
 export type ListeningPlace = Place & { readonly secure: boolean }
 
 /** These options are passed on to Node. */
-const NODE_LISTEN_OPTIONS = ['backlog', 'ipv6Only', 'readableAll', 'writableAll', 'reusePort']
-const LISTEN_OPTIONS = ['host', 'port', 'path', 'secure', ...NODE_LISTEN_OPTIONS]
+const NODE_LISTEN_OPTIONS = [
+  'backlog',
+  'ipv6Only',
+  'readableAll',
+  'writableAll',
+  'reusePort',
+] as const
+const LISTEN_OPTIONS = ['host', 'port', 'path', 'secure', ...NODE_LISTEN_OPTIONS] as const
 
 /** The TLS settings of a node. */
 export interface Security {

@@ -2,16 +2,25 @@ import { copyOptions } from '../checks.ts'
 import { type Warn, warnUnknownOptions } from '../warnings.ts'
 
 /** The options of Node's secure contexts, TLS servers and TLS sockets. */
-const NODE_OPTIONS = `
-  allowHalfOpen allowPartialTrustChain ALPNCallback ALPNProtocols autoSelectFamily
-  autoSelectFamilyAttemptTimeout blockList ca cert checkServerIdentity ciphers clientCertEngine crl
-  dhparam ecdhCurve enableTrace family handshakeTimeout highWaterMark honorCipherOrder keepAlive
-  keepAliveInitialDelay key localAddress lookup maxVersion minDHSize minVersion noDelay passphrase
-  pauseOnConnect pfx privateKeyEngine privateKeyIdentifier pskCallback pskIdentityHint
-  rejectUnauthorized requestCert requestOCSP secureContext secureOptions secureProtocol servername
-  session sessionIdContext sessionTimeout sigalgs SNICallback ticketKeys timeout`
-  .trim()
-  .split(/\s+/)
+// prettier-ignore
+const NODE_OPTIONS = [
+  'allowHalfOpen', 'allowPartialTrustChain', 'ALPNCallback', 'ALPNProtocols', 'autoSelectFamily',
+  'autoSelectFamilyAttemptTimeout', 'blockList', 'ca', 'cert', 'checkServerIdentity', 'ciphers',
+  'clientCertEngine', 'crl', 'dhparam', 'ecdhCurve', 'enableTrace', 'family', 'handshakeTimeout',
+  'highWaterMark', 'honorCipherOrder', 'keepAlive', 'keepAliveInitialDelay', 'key', 'localAddress',
+  'lookup', 'maxVersion', 'minDHSize', 'minVersion', 'noDelay', 'passphrase', 'pauseOnConnect',
+  'pfx', 'privateKeyEngine', 'privateKeyIdentifier', 'pskCallback', 'pskIdentityHint',
+  'rejectUnauthorized', 'requestCert', 'requestOCSP', 'secureContext', 'secureOptions',
+  'secureProtocol', 'servername', 'session', 'sessionIdContext', 'sessionTimeout', 'sigalgs',
+  'SNICallback', 'ticketKeys', 'timeout',
+] as const
+
+/**
+ * This package lacks Node's types, so the tests of each caller check that these names are complete.
+ *
+ * @internal
+ */
+export type NodeTlsOption = (typeof NODE_OPTIONS)[number]
 
 /**
  * Includes inherited options. Without `ca`, for example, Node would trust the public authorities.
@@ -19,7 +28,7 @@ const NODE_OPTIONS = `
  * @internal
  */
 export function copyTlsOptions<Tls extends object>(tls: Tls, own: readonly string[] = []): Tls {
-  return copyOptions(tls, [...own, ...NODE_OPTIONS])
+  return copyOptions(tls as object, [...own, ...NODE_OPTIONS]) as Tls
 }
 
 /**

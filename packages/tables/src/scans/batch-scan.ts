@@ -57,7 +57,7 @@ export function toScanSpec(
     (index === undefined || Object.hasOwn(definition.indexes, index))
   if (!isKnown || rest.length > 0)
     throw new TypeError(`${over} is not a table or an index of this database`)
-  const names = ['prefix', 'from', 'to', 'name', 'once', 'signal']
+  const names = ['prefix', 'from', 'to', 'name', 'once', 'signal'] as const
   checkOptions('options', options, names)
   checkType('body', visit, 'function')
   const { prefix, from, to, name, once } = options

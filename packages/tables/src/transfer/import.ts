@@ -28,7 +28,7 @@ const MAX_WAITING_BYTES = 4 << 20
  * memory would block a server embedded in this process.
  */
 const LINES_PER_YIELD = 500
-const OPTIONS = ['convert', 'replace', 'fromLine', 'signal']
+const OPTIONS = ['convert', 'replace', 'fromLine', 'signal'] as const
 
 export function checkImport(source: ImportSource, options: ImportOptions): void {
   const isObject = typeof source === 'object' && source !== null && !ArrayBuffer.isView(source)

@@ -1,23 +1,19 @@
 import { warnUnknownCompactionOptions } from '@coracle/kv-state-machine/maintenance'
-import { copyOptions, warnUnknownOptions } from '@coracle/raft-core/checks'
+import { warnUnknownOptions } from '@coracle/raft-core/checks'
 import { LIMIT_NAMES } from './limits.ts'
 import type { EtcdServicesOptions } from './options.ts'
 
 /** One list serves all entry points, because each passes its options on to the server and the services. */
-const OPTIONS = `
-  admit audit auth autoCompaction browserHosts checkClient cluster corsOrigins defragment
-  electionTimeoutMs environment expectsAuth forward hostWhitelist isCatchingUp isDiskFull jsonGateway
-  keepaliveIntervalMs keepaliveMinTimeMs keepaliveTimeoutMs leaderPriority limits listen listenHttp
-  listenMetrics logRedaction logRedactionSecret maxConcurrentStreams member metrics metricsDetail node
-  onHttp onRefused serverVersion servesAsLearner shutdownTimeoutMs slowRequests stateMachine
-  statistics tickMs tls`
-  .trim()
-  .split(/\s+/)
-
-/** Includes inherited options, which a spread would drop. */
-export function copyServerOptions<Options extends object>(options: Options): Options {
-  return copyOptions(options, OPTIONS)
-}
+// prettier-ignore
+export const SERVER_OPTIONS = [
+  'admit', 'audit', 'auth', 'autoCompaction', 'browserHosts', 'checkClient', 'cluster',
+  'corsOrigins', 'defragment', 'electionTimeoutMs', 'environment', 'expectsAuth', 'forward',
+  'hostWhitelist', 'isCatchingUp', 'isDiskFull', 'jsonGateway', 'keepaliveIntervalMs',
+  'keepaliveMinTimeMs', 'keepaliveTimeoutMs', 'leaderPriority', 'limits', 'listen', 'listenHttp',
+  'listenMetrics', 'logRedaction', 'logRedactionSecret', 'maxConcurrentStreams', 'member',
+  'metrics', 'metricsDetail', 'node', 'onHttp', 'onRefused', 'serverVersion', 'servesAsLearner',
+  'shutdownTimeoutMs', 'slowRequests', 'stateMachine', 'statistics', 'tickMs', 'tls',
+] as const
 
 /** Warns about unknown names at every depth. `own` lists the options that only `caller` has. */
 export function warnUnknownServerOptions(
@@ -25,7 +21,7 @@ export function warnUnknownServerOptions(
   options: object,
   own: readonly string[] = [],
 ): void {
-  check(caller, options, [...own, ...OPTIONS])
+  check(caller, options, [...own, ...SERVER_OPTIONS])
   const { auth, autoCompaction, cluster, limits, member }: Partial<EtcdServicesOptions> =
     Object(options)
   check('auth', auth, ['tokens', 'tokenTtlMs', 'bcryptCost', 'clientCertificates', 'environment'])

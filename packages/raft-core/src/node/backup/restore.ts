@@ -28,7 +28,9 @@ export interface RestoreNodeOptions extends Waiting {
 type EitherOptions = Partial<RestoreNodeOptions & RestoreMemberOptions>
 
 const CHUNK_BYTES = 256 << 10
-const OPTIONS = [
+
+/** @internal */
+export const RESTORE_OPTIONS = [
   'id',
   'address',
   'membership',
@@ -72,12 +74,12 @@ export function restoreNode(
     checkStorage(storage)
     checkWaiting(options)
     checkOptional(options, { firstCommands: 'function' })
-    warnUnknownOptions<EitherOptions>('restoreNode', options, OPTIONS)
+    warnUnknownOptions<EitherOptions>('restoreNode', options, RESTORE_OPTIONS)
     const { firstCommands, environment = systemEnvironment() } = options
     const signal = options.signal ?? new AbortController().signal
     if (isForAllMembers(options))
       return await restoreMember(storage, chunks, {
-        ...copyOptions(options, OPTIONS),
+        ...copyOptions(options, RESTORE_OPTIONS),
         environment,
         signal,
       })

@@ -101,6 +101,18 @@ export interface Recovery {
   readonly knownCommitted: LogIndex
 }
 
+const OPTIONS = [
+  'id',
+  'members',
+  'commitUncertain',
+  'stateMachine',
+  'firstCommands',
+  'clearRejection',
+  'rejectionAdvice',
+  'acceptsNonMember',
+  'newClusterId',
+] as const
+
 /**
  * Disaster recovery: creates a new cluster from one member's storage after permanent quorum loss.
  * Entries stored only on the lost members are lost, even if they were acknowledged. Do not use this
@@ -132,17 +144,7 @@ export async function recoverCluster(
 ): Promise<Recovery> {
   checkStorage(storage)
   checkObject('options', options)
-  warnUnknownOptions('recoverCluster', options, [
-    'id',
-    'members',
-    'commitUncertain',
-    'stateMachine',
-    'firstCommands',
-    'clearRejection',
-    'rejectionAdvice',
-    'acceptsNonMember',
-    'newClusterId',
-  ])
+  warnUnknownOptions('recoverCluster', options, OPTIONS)
   idFrom('id', options.id)
   peersFrom('members', options.members)
   checkOptional(options, {
@@ -154,9 +156,7 @@ export async function recoverCluster(
   if (stateMachine) checkMethods('stateMachine', stateMachine, ['apply'])
   const found = await storage.load()
   checkOwner(found, id)
-  new RejectionRecord({ ...copyOptions(options, ['id', 'clearRejection']), storage }).checkRecovery(
-    found,
-  )
+  new RejectionRecord({ ...copyOptions(options, OPTIONS), storage }).checkRecovery(found)
   const stored = withoutRejection(found)
   const { signal } = new AbortController()
   const state = stateMachine && (await openState(stateMachine, { id, stored, signal }))
