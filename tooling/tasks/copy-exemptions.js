@@ -8,7 +8,7 @@
 const PRIVATE = {
   backup: ['CompactedError', 'Conflict', 'HistoryError', 'RevisionConflict'],
   cluster: ['dropped', 'main'],
-  'etcd-api': ['JsonError', 'LongResponse'],
+  'etcd-api': ['FieldError', 'JsonError', 'LongResponse'],
   'etcd-client': ['idleWatches', 'trusted'],
   'grpc-server': ['delayed', 'Http2Error', 'waiting'],
   'kv-state-machine': ['dropped', 'KeyList', 'STORED'],

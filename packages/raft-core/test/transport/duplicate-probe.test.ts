@@ -45,13 +45,14 @@ describe('with a slow name lookup', () => {
     '%s after %i ms (best effort: %s) is found: %s, in %i ms',
     async (address, lookupMs, isBestEffort, expected, afterMs) => {
       const results: boolean[] = []
-      void slowProbe(lookupMs)
+      const finding = slowProbe(lookupMs)
         .finds(address, isBestEffort)
         .then((found) => results.push(found))
       await pass(afterMs - 200)
       expect(results).toEqual([])
       await pass(400)
       expect(results).toEqual([expected])
+      await finding
     },
   )
 

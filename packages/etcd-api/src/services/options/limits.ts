@@ -54,7 +54,7 @@ const DEFAULT_LIMITS: EtcdLimits = {
 }
 
 /** @internal */
-export const LIMIT_NAMES = Object.keys(DEFAULT_LIMITS) as readonly (keyof typeof DEFAULT_LIMITS)[]
+export const LIMIT_NAMES = Object.keys(DEFAULT_LIMITS) as readonly (keyof EtcdLimits)[]
 
 /** Minimum values for the limits. Limits that are not listed have a minimum of 1. */
 const MINIMUMS: Partial<EtcdLimits> = { quotaBackendBytes: 0, watchProgressIntervalMs: 100 }
