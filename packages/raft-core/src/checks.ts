@@ -86,7 +86,7 @@ type Complete<Options, Name> = [KeysOf<Options>] extends [string extends Name ? 
  */
 export function copyOptions<Options extends object, const Name extends string>(
   options: Options,
-  names: readonly Name[] & NoInfer<Complete<Options, Name>>,
+  names: readonly Name[] & Complete<Options, Name>,
 ): Options {
   const copy = { ...options }
   for (const name of names)
