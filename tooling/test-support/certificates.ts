@@ -10,10 +10,14 @@ import {
   AttributeTypeAndValue,
   AttributeValue,
   Certificate,
+  ExtendedKeyUsage,
   Extension,
   Extensions,
   GeneralName,
+  id_ce_extKeyUsage,
   id_ce_subjectAltName,
+  id_kp_clientAuth,
+  id_kp_serverAuth,
   Name,
   RelativeDistinguishedName,
   SubjectAlternativeName,
@@ -29,22 +33,29 @@ export interface Certified {
 }
 
 const LONG_VALIDITY = { notBefore: new Date('2020-01-01'), notAfter: new Date('2099-12-31') }
+const USAGES = { serverAuth: id_kp_serverAuth, clientAuth: id_kp_clientAuth }
 const COMMON_NAME = '2.5.4.3'
 const ECDSA_WITH_SHA256 = new AlgorithmIdentifier({ algorithm: '1.2.840.10045.4.3.2' })
 
 /**
  * Generates a P-256 private key and a self-signed certificate for the given common names and IP
  * address. With `issuer`, the certificate names that CA instead of itself, so only a partial chain
- * can trust it.
+ * can trust it. `usages` restricts its extended key usage.
  */
 export function certify(
   name: string | readonly string[],
   ip: string,
   issuer?: string,
   validity: { notBefore: Date; notAfter: Date } = LONG_VALIDITY,
+  usages?: readonly (keyof typeof USAGES)[],
 ): Certified {
   const { privateKey, publicKey } = generateKeyPairSync('ec', { namedCurve: 'P-256' })
   const altName = new SubjectAlternativeName([new GeneralName({ iPAddress: ip })])
+  const extensions = [toExtension(id_ce_subjectAltName, altName)]
+  if (usages)
+    extensions.push(
+      toExtension(id_ce_extKeyUsage, new ExtendedKeyUsage(usages.map((each) => USAGES[each]))),
+    )
   const tbsCertificate = new TBSCertificate({
     version: Version.v3,
     serialNumber: Uint8Array.of(1).buffer,
@@ -56,12 +67,7 @@ export function certify(
       publicKey.export({ type: 'spki', format: 'der' }),
       SubjectPublicKeyInfo,
     ),
-    extensions: new Extensions([
-      new Extension({
-        extnID: id_ce_subjectAltName,
-        extnValue: new OctetString(AsnConvert.serialize(altName)),
-      }),
-    ]),
+    extensions: new Extensions(extensions),
   })
   const signature = sign('sha256', new Uint8Array(AsnConvert.serialize(tbsCertificate)), privateKey)
   const certificate = new Certificate({
@@ -75,6 +81,10 @@ export function certify(
     key: privateKey.export({ type: 'pkcs8', format: 'pem' }).toString(),
     cert: ['-----BEGIN CERTIFICATE-----', ...lines, '-----END CERTIFICATE-----', ''].join('\n'),
   }
+}
+
+function toExtension(extnID: string, value: object): Extension {
+  return new Extension({ extnID, extnValue: new OctetString(AsnConvert.serialize(value)) })
 }
 
 function toName(commonNames: string | readonly string[]): Name {

@@ -27,6 +27,26 @@ const CONNECTION_MISTAKES: readonly (readonly [
   ],
 ]
 
+const limited = (...usages: ('serverAuth' | 'clientAuth')[]) =>
+  certify('limited', '127.0.0.1', undefined, undefined, usages)
+const [server, client] = [limited('serverAuth'), limited('clientAuth')]
+
+const USAGE_CASES: readonly (readonly [name: string, tls: object, lacking: readonly string[]])[] = [
+  ['no restriction', own, []],
+  ['both usages', limited('serverAuth', 'clientAuth'), []],
+  ['only serverAuth', { ...server, ca: server.cert }, ['clientAuth']],
+  ['only clientAuth', client, ['serverAuth']],
+  ['a certificate for each direction', { ...server, whenCalling: client }, []],
+  ['swapped certificates', { ...client, whenCalling: server }, ['serverAuth', 'clientAuth']],
+  ['only serverAuth, without mutual TLS', { ...server, requestCert: false }, []],
+  [
+    'an issuer with only serverAuth',
+    { ...certify('leaf', '127.0.0.1', 'limited'), ca: server.cert },
+    ['clientAuth'],
+  ],
+  ['an unrelated CA with only serverAuth', { ca: server.cert }, []],
+]
+
 /** Options for a transport that retries without delay. */
 const EAGER: object = { minReconnectMs: 1, maxReconnectMs: 1 }
 
@@ -56,6 +76,22 @@ export function testWarnings(startNode: StartNode): void {
       [...patterns, '^TLS_OPTION', '^INVALID_ADDRESS'].map((each) => expect.stringMatching(each)),
     )
   })
+
+  test.each(USAGE_CASES)(
+    'checks the extended key usage at the start and at each renewal: %s',
+    async (_, given, lacking) => {
+      const received: string[] = []
+      const onWarning = (message: string, code?: string) => received.push(`${code} ${message}`)
+      const expected = lacking.map((usage) =>
+        expect.stringMatching(`^CERTIFICATE_USAGE node a .*CN=limited.* lacks ${usage}`),
+      )
+      await startNode('a', { tls: { ...tls, ...given }, onWarning })
+      expect(received.splice(0)).toEqual(expected)
+      const { transport } = await startNode('a', { tls, onWarning })
+      transport.renewTls({ ...tls, ...given })
+      expect(received).toEqual(expected)
+    },
+  )
 
   test('the error for a port that is in use has its code', async () => {
     const { address } = await startNode('a')

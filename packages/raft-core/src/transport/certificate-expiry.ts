@@ -2,29 +2,22 @@
  * Warns before a certificate expires. Open connections outlive it, so the expiry would otherwise show
  * only when they are interrupted, and then on all members at once.
  */
-import { builtinModule } from '../builtin.ts'
 import type { Environment } from '../environment.ts'
 import { quote, type Warn } from '../warnings.ts'
+import {
+  type Certificate,
+  endOf,
+  findChain,
+  latestFirst,
+  parseCertificates,
+  toMs,
+} from './certificate-chain.ts'
 
 /** The warning comes 30 days ahead, or in the last tenth of a shorter lifetime, when automatic renewal is overdue. */
 const MAX_NOTICE_MS = 30 * 86_400_000
 const NOTICE_SHARE = 0.1
 /** The wall clock can jump, so it is polled. */
 const CHECK_MS = 10_000
-
-const PEM_CERTIFICATE = /-----BEGIN CERTIFICATE-----[^-]+-----END CERTIFICATE-----/g
-
-interface Certificate {
-  readonly subject?: string
-  readonly fingerprint256: string
-  readonly validFrom: string
-  readonly validTo: string
-  checkIssued(issuer: Certificate): boolean
-}
-
-interface NodeCrypto {
-  readonly X509Certificate: new (pem: string) => Certificate
-}
 
 /** @internal */
 export class CertificateExpiry {
@@ -46,7 +39,7 @@ export class CertificateExpiry {
   /** Replaces the watched certificates with those of the given TLS options. */
   watch(contexts: readonly { readonly cert?: unknown; readonly ca?: unknown }[]): void {
     this.#certificates = contexts.flatMap(({ cert, ca }) =>
-      [cert].flat().flatMap((chain) => findNeeded(parse(chain), parse(ca))),
+      [cert].flat().flatMap((chain) => findNeeded(parseCertificates(chain), parseCertificates(ca))),
     )
     const fingerprints = this.#certificates.map((each) => each.fingerprint256)
     this.#reported = new Map(fingerprints.map((each) => [each, this.#reported.get(each)]))
@@ -90,42 +83,7 @@ function describeExpiry(certificate: Certificate, nowMs: number): string | null 
  * unless the bundle has no others, as when it is only for verifying clients.
  */
 function findNeeded(chain: readonly Certificate[], bundle: readonly Certificate[]): Certificate[] {
-  const latestFirst = [...bundle, ...chain].sort((a, b) => endOf(b) - endOf(a))
-  const needed = new Set(chain.slice(0, 1))
-  for (const each of needed) {
-    const issuer = latestFirst.find((candidate) => each.checkIssued(candidate))
-    if (issuer !== undefined) needed.add(issuer)
-  }
-  const trusted = latestFirst.filter((each) => bundle.includes(each))
-  return [...needed, ...(trusted.some((each) => needed.has(each)) ? [] : trusted.slice(0, 1))]
-}
-
-/** Reads PEM data in any form that Node's TLS options accept. */
-function parse(option: unknown): Certificate[] {
-  const { X509Certificate } = builtinModule('node:crypto') as NodeCrypto
-  const texts = [option ?? []]
-    .flat()
-    .map((each) => (typeof each === 'string' ? each : decode(each)))
-  return (texts.join().match(PEM_CERTIFICATE) ?? []).flatMap((pem) => {
-    try {
-      return [new X509Certificate(pem)]
-    } catch {
-      // Node ignores an invalid CA too, and rejects an invalid certificate when it listens.
-      return []
-    }
-  })
-}
-
-function decode(bytes: unknown): string {
-  if (!ArrayBuffer.isView(bytes)) return ''
-  return new TextDecoder().decode(new Uint8Array(bytes.buffer, bytes.byteOffset, bytes.byteLength))
-}
-
-function endOf({ validTo }: Certificate): number {
-  return toMs(validTo)
-}
-
-function toMs(time: string): number {
-  // eslint-disable-next-line no-restricted-globals -- parsing does not read the clock
-  return Date.parse(time)
+  const needed = findChain(chain, bundle)
+  const isAnchored = bundle.some((each) => needed.includes(each))
+  return isAnchored ? needed : [...needed, ...latestFirst(bundle).slice(0, 1)]
 }

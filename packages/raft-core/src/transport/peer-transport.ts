@@ -10,6 +10,7 @@ import { AbortScope } from '../waiting.ts'
 import { emitWarning, type Warn } from '../warnings.ts'
 import { type Caller, type CallerHandlers, CallerVerifier } from './caller-verifier.ts'
 import { CertificateExpiry } from './certificate-expiry.ts'
+import { findUsageMistakes } from './certificate-usage.ts'
 import { type CallSelf, DuplicateProbe } from './duplicate-probe.ts'
 import type { NetworkTransport } from './network-transport.ts'
 import type { ResolvedNetworkOptions } from './options.ts'
@@ -288,7 +289,13 @@ class PeerTransport<Tls extends PeerTls> implements NetworkTransport<Tls> {
 
   #watchCertificates(): void {
     const { tls } = this.#options
-    if (tls !== null) this.#expiry.watch([inboundTls(tls), outboundTls(tls)])
+    if (tls === null) return
+    const [inbound, outbound] = [inboundTls(tls), outboundTls(tls)]
+    this.#expiry.watch([inbound, outbound])
+    const mistakes = findUsageMistakes(inbound, 'serverAuth')
+    // Without mutual TLS, the peers request no client certificate either.
+    if (inbound.requestCert) mistakes.push(...findUsageMistakes(outbound, 'clientAuth'))
+    for (const each of mistakes) this.#warn(`node ${this.nodeId} ${each}`, 'CERTIFICATE_USAGE')
   }
 
   /** Warns about a new address that can never work. */

@@ -2,6 +2,7 @@
 import type { X509Certificate } from 'node:crypto'
 import type { Socket } from 'node:net'
 import { TLSSocket } from 'node:tls'
+import { type CertificateUsage, excludesUsage } from '@coracle/raft-core/transport'
 import type { TlsConfig } from '../config/tls.ts'
 
 /** Formats a certificate for messages, such as `CN=etcd-1 (serial number 0A, issued by CN=ca)`. */
@@ -50,20 +51,13 @@ function describeVerifyCode(
   return `was rejected: ${code}`
 }
 
-const PURPOSES = { serverAuth: '1.3.6.1.5.5.7.3.1', clientAuth: '1.3.6.1.5.5.7.3.2' } as const
-
 /** Returns warnings if clients or peers will reject this member's certificate. */
 export function certificateWarnings(
   certificate: X509Certificate,
-  {
-    file,
-    purposes,
-  }: { readonly file: string; readonly purposes: readonly (keyof typeof PURPOSES)[] },
+  { file, purposes }: { readonly file: string; readonly purposes: readonly CertificateUsage[] },
 ): readonly string[] {
   const time = checkValidityPeriod(certificate, new Date())
-  // A certificate without the extended key usage extension is valid for all purposes.
-  const allowed = certificate.keyUsage as readonly string[] | undefined
-  const missing = purposes.filter((purpose) => allowed?.includes(PURPOSES[purpose]) === false)
+  const missing = purposes.filter((purpose) => excludesUsage(certificate, purpose))
   return [
     ...(time === null ? [] : [time]),
     ...missing.map((purpose) => `is not valid for ${purpose}`),

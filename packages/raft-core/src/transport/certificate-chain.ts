@@ -1,0 +1,65 @@
+/** Reads the certificates in TLS options. */
+import { builtinModule } from '../builtin.ts'
+
+const PEM_CERTIFICATE = /-----BEGIN CERTIFICATE-----[^-]+-----END CERTIFICATE-----/g
+
+export interface Certificate {
+  readonly subject?: string
+  readonly fingerprint256: string
+  readonly validFrom: string
+  readonly validTo: string
+  readonly keyUsage?: readonly string[] | undefined
+  checkIssued(issuer: Certificate): boolean
+}
+
+interface NodeCrypto {
+  readonly X509Certificate: new (pem: string) => Certificate
+}
+
+/** Returns the first certificate of `chain` with its issuers, which may be in `bundle`. */
+export function findChain(
+  chain: readonly Certificate[],
+  bundle: readonly Certificate[],
+): Certificate[] {
+  const candidates = latestFirst([...bundle, ...chain])
+  const found = new Set(chain.slice(0, 1))
+  for (const each of found) {
+    const issuer = candidates.find((candidate) => each.checkIssued(candidate))
+    if (issuer !== undefined) found.add(issuer)
+  }
+  return [...found]
+}
+
+export function latestFirst(certificates: readonly Certificate[]): Certificate[] {
+  return certificates.toSorted((a, b) => endOf(b) - endOf(a))
+}
+
+/** Reads PEM data in any form that Node's TLS options accept. */
+export function parseCertificates(option: unknown): Certificate[] {
+  const { X509Certificate } = builtinModule('node:crypto') as NodeCrypto
+  const texts = [option ?? []]
+    .flat()
+    .map((each) => (typeof each === 'string' ? each : decode(each)))
+  return (texts.join().match(PEM_CERTIFICATE) ?? []).flatMap((pem) => {
+    try {
+      return [new X509Certificate(pem)]
+    } catch {
+      // Node ignores an invalid CA too, and rejects an invalid certificate when it listens.
+      return []
+    }
+  })
+}
+
+function decode(bytes: unknown): string {
+  if (!ArrayBuffer.isView(bytes)) return ''
+  return new TextDecoder().decode(new Uint8Array(bytes.buffer, bytes.byteOffset, bytes.byteLength))
+}
+
+export function endOf({ validTo }: Certificate): number {
+  return toMs(validTo)
+}
+
+export function toMs(time: string): number {
+  // eslint-disable-next-line no-restricted-globals -- parsing does not read the clock
+  return Date.parse(time)
+}
