@@ -85,6 +85,7 @@ catalog:
   tar: ^7.5.24
   # The next major version needs Node 22.
   tsup: ^8.5.1
+  tsx: ^4.23.18
   turbo: ^2.11.14
   typescript: npm:@typescript/typescript6@6.0.2
   uplot: ^1.6.32

@@ -55,6 +55,10 @@ async function createMachines(project: string) {
           return (await pairs()).find(({ keyText }) => keyText === `app/flags/${name}`)!.modRevision
         },
         rescue: (...args: string[]) => run(process.execPath, ['../rescue.mjs', ...args], { cwd }),
+        bootstrap(founders: readonly string[]) {
+          const env = { ADDRESS: address, FOUNDERS: founders.join() }
+          return run(process.execPath, ['../bootstrap.mjs'], { cwd, env })
+        },
         metrics: async () => await (await request('/metrics')).text(),
         wipe: () => rm(join(cwd, 'data'), { recursive: true, force: true }),
         stop: (_signal: NodeJS.Signals): Promise<unknown[]> => Promise.resolve([]),
@@ -102,6 +106,9 @@ test(
       expect.poll(metrics, PATIENCE).toMatch(/^\S*tolerance\S* 1$/m)
 
     const [first, ...others] = machines as [Machine, Machine, Machine]
+    await expect(others[0].bootstrap(addresses)).rejects.toThrow('only on the first machine')
+    await first.bootstrap([first.address])
+    await expect(first.bootstrap([first.address])).rejects.toThrow('already exists')
     first.start([first.address])
     await setFlag(first, 'alone')
     await expectServing([first])
@@ -135,8 +142,10 @@ test.each(['file', 'LevelDB'] as const)(
     const killAll = (all: Machine[]) => Promise.all(all.map((machine) => machine.stop('SIGKILL')))
     const backUp = async () => (await first.request('/backup', { method: 'POST' })).status
 
+    await first.bootstrap(addresses)
     startAll()
     for (const machine of machines) await machine.setFlag('saved')
+    await expect.poll(first.metrics, PATIENCE).toMatch(/^\S*tolerance\S* 1$/m)
     for (const path of ['/backup', '/unknown']) expect((await first.request(path)).status).toBe(404)
     expect(await backUp()).toBe(200)
     const original = await first.setFlag('later')
