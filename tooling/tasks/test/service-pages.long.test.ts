@@ -1,6 +1,6 @@
 /**
- * End-to-end tests for the code in two pages about the embedded server: the tutorial and the
- * production guide.
+ * End-to-end tests for the code in the embedded server's tutorial and production guide, and for the
+ * bootstrap of the replicated service.
  */
 import { type ChildProcess, exec, execFile, spawn } from 'node:child_process'
 import { once } from 'node:events'
@@ -137,7 +137,7 @@ test(
   async () => {
     const [peers, clients, web] = [await freePorts(3), await freePorts(3), await freePorts(3)]
     const page = readPage('apps/docs/operate/service.md')
-    const cwd = await prepare(page, ['service.mjs', 'rescue.mjs'])
+    const cwd = await prepare(page, ['service.mjs', 'bootstrap.mjs', 'rescue.mjs'])
     await writeFile(join(cwd, 'backup.key'), '5a'.repeat(32))
     const founders = peers.map((port) => `127.0.0.1:${port}`)
     const optionsOf = (at: number) => ({
@@ -197,5 +197,48 @@ test(
       processes = restarted.map(startMember)
       for (const at of restarted) expect(await fetchText(web[at]!, 'GET /orders')).toBe('2')
     }
+  },
+)
+
+test.each([
+  ['service', ['service.mjs', 'bootstrap.mjs', 'rescue.mjs'], ['bootstrap.mjs'], 'POST /orders'],
+  [
+    'replicas',
+    ['service.mjs', 'restore.mjs', 'recover.mjs'],
+    ['service.mjs', 'bootstrap'],
+    'GET /next',
+  ],
+])(
+  'the cluster of %s.md is created once, in a step that exits',
+  LONG,
+  async (name, files, args, write) => {
+    const [peers, clients, web] = [await freePorts(3), await freePorts(3), await freePorts(3)]
+    const installs = 'npm install $(pnpm vendor replica)'
+    const cwd = await prepare(`${readPage(`apps/docs/operate/${name}.md`)}\n${installs}`, files)
+    const addresses = peers.map((port) => `127.0.0.1:${port}`)
+    const optionsOf = (at: number) => ({
+      cwd,
+      env: {
+        ADDRESS: addresses[at],
+        JOIN: addresses.join(),
+        SECRET: 's'.repeat(32),
+        DATA: `data-${at}`,
+        ARCHIVE: 'archive',
+        PORT: `${web[at]}`,
+        CLIENTS: `127.0.0.1:${clients[at]}`,
+      },
+    })
+    const bootstrap = (at: number) => promisify(execFile)(process.execPath, args, optionsOf(at))
+    await expect(bootstrap(1)).rejects.toThrow('Error: bootstrap only the first machine')
+    await bootstrap(0)
+    await expect(bootstrap(0)).rejects.toThrow('data-0 already exists')
+
+    const [first] = MEMBERS.map((at) => start(['service.mjs'], optionsOf(at)))
+    for (const port of web) await fetchText(port, 'GET /ready')
+    await expect
+      .poll(() => fetchText(web[0]!, 'GET /metrics'), POLLING)
+      .toMatch(/^\S*tolerance\S* 1$/m)
+    await stop(first!, 'SIGKILL')
+    await fetchText(web[1]!, write)
   },
 )
