@@ -1,171 +1,292 @@
-/** Follows "Running the key-value store in production" with three processes. */
-import { execFile, spawn } from 'node:child_process'
-import { once } from 'node:events'
+/** Follows "Running the key-value store in production" with separate processes. */
+import { spawnSync } from 'node:child_process'
 import { existsSync } from 'node:fs'
-import { mkdir, rm, writeFile } from 'node:fs/promises'
+import { copyFile, readFile, rename, writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
-import { promisify } from 'node:util'
-import { freeAddresses, freePorts } from '@coracle/tooling-test-support'
-import { type Certified, certify } from '@coracle/tooling-test-support/certificates'
-import { expect, onTestFinished, test } from 'vitest'
-import { compileModules } from './example-projects.ts'
+import { isInstalled } from '@coracle/tooling-test-support'
+import { describe, expect, test, vi } from 'vitest'
+import { projectWith } from './example-projects.ts'
+import { command, createSite, type Machine, PATIENCE, unit } from './production-machines.ts'
 
-const run = promisify(execFile)
-const PATIENCE = { timeout: 90_000, interval: 200 }
-const PAGES = ['apps/docs/operate/production.md', 'apps/docs/operate/key-value-store.md']
+const LONG = { timeout: 400_000 }
+const PUT = '--data-binary'
+const GET = "with-body '127.0.0.1:8080/value"
 
-async function createMachines() {
-  const project = await compileModules(PAGES, 'the core packages')
-  const [addresses, ports] = [await freeAddresses(3), await freePorts(3)]
-  const machines = addresses.map((address, at) => {
-    const cwd = join(project, `machine-${at}`)
-    const env = (): NodeJS.ProcessEnv => ({
-      ID: machine.id,
-      MEMBERS: machines.map((each) => `${each.id}=${each.address}`).join(),
-      ADDRESS: address,
-      FOUNDERS: addresses.join(),
-      PORT: `${ports[at]}`,
-    })
-    const machine = {
-      id: 'abc'[at]!,
-      address,
-      cwd,
-      stderr: '',
-      stop: (_signal: NodeJS.Signals): Promise<unknown[]> => Promise.resolve([]),
-      start: (...flags: string[]) => machine.spawn('../member.mjs', ...flags),
-      /** Resolves with the exit code and the signal. */
-      spawn(...args: string[]): Promise<unknown[]> {
-        const child = spawn(process.execPath, args, { cwd, env: env() })
-        child.stderr.on('data', (text) => (machine.stderr += text))
-        const exited = once(child, 'close')
-        machine.stop = (signal) => (child.kill(signal), exited)
-        onTestFinished(async () => void (await machine.stop('SIGKILL')))
-        return exited
-      },
-      async call(method: string, path: string): Promise<string> {
-        return await (await fetch(`http://127.0.0.1:${ports[at]}${path}`, { method })).text()
-      },
-      responds: (method: string, path: string, text: string): Promise<void> =>
-        expect.poll(() => machine.call(method, path), PATIENCE).toBe(text),
-      async install({ key, cert }: Certified, ca: string): Promise<void> {
-        await mkdir(join(cwd, 'tls'), { recursive: true })
-        for (const [name, pem] of Object.entries({ key, cert, ca }))
-          await writeFile(join(cwd, `tls/${name}.pem`), pem)
-      },
-      wipe: () => rm(join(cwd, 'data'), { recursive: true }),
-      restore: (...args: string[]) =>
-        run(process.execPath, ['../restore.mjs', ...args], { cwd, env: env() }),
-    }
-    return machine
-  })
-  return machines
+interface Status {
+  readonly leader: string | null
+  readonly membership: { voters: string[]; peers: { id: string; address: string }[] }
 }
 
-/** Sends requests over a keep-alive connection, until the process closes it. */
-async function keepBusy(machine: Awaited<ReturnType<typeof createMachines>>[number]) {
+const responds = (machine: Machine, script: string, text: string): Promise<void> =>
+  expect.poll(() => machine.run(script), PATIENCE).toBe(text)
+const ready = (machine: Machine) => responds(machine, command('/ready'), 'ready')
+const put = (machine: Machine, key: string) =>
+  responds(machine, command(PUT, { greeting: key }), 'stored')
+const get = (machine: Machine, key: string, value = 'hello') =>
+  responds(machine, command(GET, { greeting: key }), value)
+const statusOf = async (machine: Machine) =>
+  JSON.parse(await machine.run(command('/status'))) as Status
+
+async function leaderOf(machines: readonly Machine[]): Promise<Machine> {
+  const { leader } = await statusOf(machines[0]!)
+  const found = machines.find(({ id }) => id === leader)
+  if (found === undefined) throw new Error('the first machine knows no current leader')
+  return found
+}
+
+/** Retries a command on the current leader until it has succeeded. */
+async function onLeader(machines: readonly Machine[], script: string): Promise<void> {
+  await expect.poll(async () => (await leaderOf(machines)).run(script), PATIENCE).toBeDefined()
+}
+
+async function deploy(machines: readonly Machine[]): Promise<void> {
+  for (const machine of machines) await machine.run(command('--first-start'))
+  for (const machine of machines) machine.start()
+  for (const machine of machines) await ready(machine)
+}
+
+async function startJoining(machine: Machine, id: string, others: Machine[]): Promise<void> {
+  machine.id = id
+  for (const each of [...others, machine]) await each.configure([...others, machine])
+  await machine.run(command('--join'))
+  machine.start()
+}
+
+/** Sends requests over keep-alive connections, until the process closes them. */
+async function keepBusy({ id, port }: Machine): Promise<void> {
+  const url = `http://127.0.0.1:${port}/value?key=busy-${id}&value=hello`
   const lane = async (): Promise<void> => {
-    for (;;) await machine.call('POST', `/value?key=busy-${machine.id}&value=on`)
+    for (;;) await (await fetch(url, { method: 'POST' })).text()
   }
   await Promise.allSettled([lane(), lane(), lane()])
 }
 
-test(
-  'the program survives a rolling restart, a certificate renewal, a lost disk and a restore',
-  { timeout: 400_000 },
-  async () => {
-    const machines = await createMachines()
-    const [a, b, c] = [machines[0]!, machines[1]!, machines[2]!]
-    const [first, second] = [certify('first', '127.0.0.1'), certify('second', '127.0.0.1')]
-    const ready = (machine: typeof a) => machine.responds('GET', '/ready', 'ready')
-    const put = (machine: typeof a, key: string) =>
-      machine.responds('POST', `/value?key=${key}&value=on`, 'stored')
-    const get = (machine: typeof a, key: string, value: string) =>
-      machine.responds('GET', `/value?key=${key}`, value)
+test.runIf(isInstalled('systemd-analyze'))('systemd accepts the unit', async () => {
+  const path = join(await projectWith([]), 'kv.service')
+  // The program must exist, and this Node may be outside systemd's search path.
+  await writeFile(path, unit.replace('ExecStart=node ', `ExecStart=${process.execPath} `))
+  const { status, stderr } = spawnSync('systemd-analyze', ['verify', path], { encoding: 'utf8' })
+  expect({ status, stderr }).toEqual({ status: 0, stderr: '' })
+})
 
-    for (const machine of machines) await machine.install(first, first.cert)
-    const firstRuns = machines.map((machine) => machine.start('--first-start'))
-    for (const machine of machines) await ready(machine)
+describe.runIf(['sh', 'curl', 'openssl'].every(isInstalled))("the page's commands", () => {
+  test('restart members, renew certificates, replace a lost disk and restore', LONG, async () => {
+    const site = await createSite()
+    const [a, b, c] = site.machines
+    const machines = [a, b, c]
+    await deploy(machines)
 
-    const restarts = []
     for (const machine of machines) {
       await put(machine, machine.id)
       const client = keepBusy(machine)
-      await get(machine, `busy-${machine.id}`, 'on')
-      await machine.stop('SIGTERM')
+      await get(machine, `busy-${machine.id}`)
+      expect(await machine.stop('SIGTERM')).toEqual([0, null])
       await client
-      restarts.push(machine.start())
+      machine.start()
       await ready(machine)
     }
-    // Windows has no SIGTERM, and kills the process instead.
-    if (process.platform !== 'win32')
-      expect(await Promise.all(firstRuns)).toEqual(machines.map(() => [0, null]))
-    expect(machines.map(({ stderr }) => stderr).join('')).toBe('')
+    // An initial member that starts late may warn of its first vote.
+    for (const { stderr } of machines) expect(stderr).not.toMatch(/Error|\[(?!VOTED_WITHOUT_LOG)/)
 
-    for (const [identity, ca] of [
-      [first, first.cert + second.cert],
-      [second, first.cert + second.cert],
-      [second, second.cert],
-    ] as const)
+    const renew = command('/renew-tls')
+    for (const usage of ['serverAuth', 'clientAuth']) {
+      await a.certify(`-addext extendedKeyUsage=${usage}`)
+      await expect(a.run(renew)).rejects.toThrow('certificate purpose')
+    }
+    await a.certify()
+    const first = await readFile(join(a.cwd, 'tls/ca.pem'), 'utf8')
+    const second = await site.createCa('second')
+    for (const step of ['trust', 'reissue', 'distrust'])
       for (const machine of machines) {
-        await machine.install(identity, ca)
-        expect(await machine.call('POST', '/renew-tls')).toBe('renewed')
+        if (step === 'reissue') await machine.certify()
+        await writeFile(
+          join(machine.cwd, 'tls/ca.pem'),
+          step === 'distrust' ? second : first + second,
+        )
+        expect(await machine.run(renew)).toMatch(/renewed$/)
       }
 
-    // The replacement trusts only the second certificate, so it also shows that the renewal worked.
+    // The replacement trusts only the second CA, so it also shows that the renewal worked.
     await c.stop('SIGKILL')
     await c.wipe()
-    expect(await c.start()).toEqual([1, null])
-    expect(c.stderr).toContain('createIfMissing')
-    c.id = 'd'
-    restarts.push(c.start('--join'))
-    const replace = `/replace?old=c&id=d&address=${c.address}`
-    await expect
-      .poll(async () => [await a.call('POST', replace), await b.call('POST', replace)], PATIENCE)
-      .toContain('replaced')
+    c.start()
+    expect(await c.exited).toEqual([1, null])
+    expect(c.stderr).toContain('data/raft is missing')
+    await startJoining(c, 'd', [a, b])
+    await onLeader([a, b], command('/replace'))
     await a.stop('SIGKILL')
     await put(c, 'saved')
-    for (const key of 'abc') await get(c, key, 'on')
+    for (const key of 'abc') await get(c, key)
 
-    await b.responds('POST', '/backup', 'saved')
+    await responds(b, command('/backup'), 'saved')
     await put(b, 'later')
-    const time = new Date().toISOString()
+    const restore = command('restore.mts').replace(/\S+Z$/, new Date().toISOString())
     for (const machine of machines) await machine.stop('SIGKILL')
-    for (const machine of machines) {
+    for (const machine of [a, c]) {
       await machine.wipe()
-      await expect(machine.restore('mistyped', time)).rejects.toThrow('ENOENT')
-      expect(existsSync(join(machine.cwd, 'data'))).toBe(false)
-      await machine.restore(join(b.cwd, 'kv.backup'), time)
-      restarts.push(machine.start())
+      await expect(machine.run(restore)).rejects.toThrow('ENOENT')
+      expect(existsSync(join(machine.cwd, 'data/raft'))).toBe(false)
+      await copyFile(join(b.cwd, 'kv.backup'), join(machine.cwd, 'kv.backup'))
     }
-    for (const machine of machines) await get(machine, 'saved', 'on')
+    await b.wipe()
+    for (const machine of machines) await machine.run(restore)
+    for (const machine of machines) machine.start()
+    for (const machine of machines) await get(machine, 'saved')
     await get(a, 'later', '')
-    expect(await a.call('GET', '/metrics')).toMatch(/^coracle_raft_voters 3$/m)
-  },
-)
+  })
 
-test('the data directories start under cluster', { timeout: 400_000 }, async () => {
-  const machines = await createMachines()
-  const [a, b, c] = [machines[0]!, machines[1]!, machines[2]!]
-  const identity = certify('kv', '127.0.0.1')
-  for (const machine of machines) await machine.install(identity, identity.cert)
-  const runs = machines.map((machine) => machine.start('--first-start'))
-  for (const machine of machines) await machine.responds('GET', '/ready', 'ready')
-  await a.responds('POST', '/value?key=app/flags/before&value=on', 'stored')
-  for (const machine of machines) await machine.stop('SIGTERM')
+  test('grow, shrink, move and recover a cluster', LONG, async () => {
+    const [a, b, c, d, e] = (await createSite()).machines
+    const add = ({ id, printed }: Machine) =>
+      command('/add', { 'id=e': `id=${id}`, '10.0.0.5:7000': printed })
+    let machines = [a, b, c]
+    await deploy(machines)
+    await put(a, 'first')
 
-  const hasFlag = (machine: typeof a, name: string) =>
-    expect.poll(() => machine.call('GET', '/'), PATIENCE).toContain(`app/flags/${name}`)
-  runs.push(...machines.map((machine) => machine.spawn('../service.mjs')))
-  await b.responds('PUT', '/flags/after', 'saved\n')
-  for (const machine of machines)
-    for (const name of ['before', 'after']) await hasFlag(machine, name)
+    for (const machine of [d, e]) {
+      await startJoining(machine, machine.id, machines)
+      await onLeader(machines, add(machine))
+      machines.push(machine)
+    }
+    await expect.poll(async () => (await statusOf(a)).membership.voters, PATIENCE).toHaveLength(5)
 
-  // From now on, a lost disk needs no operator.
-  await c.stop('SIGKILL')
-  await c.wipe()
-  runs.push(c.spawn('../service.mjs'))
-  await hasFlag(c, 'before')
-  await expect.poll(() => c.call('GET', '/metrics'), PATIENCE).toMatch(/^\S*tolerance\S* 1$/m)
-  await a.stop('SIGKILL')
-  await c.responds('PUT', '/flags/replaced', 'saved\n')
+    const spares: Machine[] = []
+    for (const isLeader of [true, false]) {
+      await ready(machines[0]!)
+      const leader = await vi.waitFor(() => leaderOf(machines), PATIENCE)
+      const removed = isLeader ? leader : machines.find((machine) => machine !== leader)!
+      await onLeader(machines, command('/remove', { 'id=e': `id=${removed.id}` }))
+      // Exit code 0 keeps systemd from restarting it.
+      expect(await removed.exited).toEqual([0, null])
+      await removed.wipe()
+      machines = machines.filter((machine) => machine !== removed)
+      spares.push(removed)
+    }
+
+    const [from, survivor, lost] = machines as [Machine, Machine, Machine]
+    const to = spares[0]!
+    await from.stop('SIGTERM')
+    await rename(join(from.cwd, 'data/raft'), join(to.cwd, 'data/raft'))
+    to.id = from.id
+    for (const machine of [to, survivor, lost]) await machine.configure([to, survivor, lost])
+    to.start()
+    await expect
+      .poll(async () => (await statusOf(survivor)).membership.peers, PATIENCE)
+      .toContainEqual({ id: to.id, address: to.address })
+    await put(to, 'moved')
+    await get(survivor, 'moved')
+
+    for (const machine of [to, lost]) await machine.stop('SIGKILL')
+    for (const machine of [to, lost]) await machine.wipe()
+    expect(await statusOf(survivor)).toMatchObject({
+      lastTerm: expect.any(Number),
+      lastIndex: expect.any(Number),
+    })
+    await survivor.stop('SIGTERM')
+    await survivor.run(command('recover.mts'))
+    survivor.start()
+    await ready(survivor)
+    await startJoining(lost, 'f', [survivor])
+    await onLeader([survivor], add(lost))
+    for (const key of ['first', 'moved']) await get(lost, key)
+  })
+
+  test('reject an invalid configuration, and create the data only once', LONG, async () => {
+    const [a] = (await createSite()).machines
+    const init = command('--first-start')
+    for (const [members, error] of [
+      ['a=10.0.0.1:7000,', 'expected ID=HOST:PORT'],
+      ['a=10.0.0.1', 'expected ID=HOST:PORT'],
+      ['a=10.0.0.1:7000;b=10.0.0.2:7000', 'expected ID=HOST:PORT'],
+      ['a=10.0.0.1:7000,b=10.0.0.1:7000', 'duplicate address'],
+      ['a=10.0.0.1:7000,a=10.0.0.2:7000', 'duplicate id'],
+      ['b=10.0.0.2:7000', 'must list ID'],
+    ] as const) {
+      await a.configure(members)
+      await expect(a.run(init)).rejects.toThrow(error)
+    }
+    await a.configure()
+    await expect(a.run(init.replace('init', 'member'))).rejects.toThrow('takes no flags')
+    expect(existsSync(join(a.cwd, 'data/raft'))).toBe(false)
+
+    await a.run(init)
+    for (const again of [init, command('--join')])
+      await expect(a.run(again)).rejects.toThrow('already exists')
+    a.id = 'b'
+    await a.configure()
+    a.start()
+    expect(await a.exited).toEqual([1, null])
+    expect(a.stderr).toContain('belongs to node a, not to b')
+  })
+
+  test('reject mistyped requests, and expose only the metrics', LONG, async () => {
+    const machines = (await createSite()).machines.slice(0, 3)
+    await deploy(machines)
+    const leader = await vi.waitFor(() => leaderOf(machines), PATIENCE)
+    const [follower, stopped] = machines.filter((each) => each !== leader) as [Machine, Machine]
+    await expect(follower.run(command('/add'))).rejects.toThrow(/NOT_LEADER .*\(leader: [abc]\)/)
+
+    const replace = (old: Machine, address: string) =>
+      command('/replace', { 'old=c': `old=${old.id}`, '10.0.0.3:7000': address })
+    await stopped.stop('SIGTERM')
+    for (const [script, error] of [
+      [`${replace(stopped, stopped.printed).replaceAll("'", '')}; wait $!; false`, 'id is missing'],
+      [replace(stopped, '10.0.0.3'), 'expected ID=HOST:PORT'],
+      [replace(stopped, follower.printed), `is the address of ${follower.id}`],
+      [replace(follower, '10.0.0.4:7000'), `${follower.id} is running`],
+      [replace(leader, '10.0.0.4:7000'), `${leader.id} is running`],
+      [command('/remove', { '?id=e': '' }), 'id is missing'],
+      [command('/remove', { '/remove': '/delete' }), 'not found'],
+      [command(PUT, { hello: "''" }), 'pass the value'],
+      [command(PUT, { greeting: 'greeting&value=other' }), 'pass the value'],
+    ] as const)
+      await expect.poll(() => leader.run(script).catch(String), PATIENCE).toContain(error)
+    expect((await statusOf(leader)).membership.peers).toHaveLength(3)
+
+    const url = `http://127.0.0.1:${leader.port}/value?key=large`
+    const bytes = Buffer.alloc(1024 * 1024, 0xff)
+    const write = async (body: Buffer) => (await fetch(url, { method: 'POST', body })).status
+    await expect.poll(() => write(bytes), PATIENCE).toBe(200)
+    expect(await write(Buffer.alloc(bytes.length + 1))).toBe(400)
+    expect(bytes.equals(Buffer.from(await (await fetch(url)).arrayBuffer()))).toBe(true)
+
+    const scrape = (path: string) => fetch(`http://127.0.0.1:${leader.metricsPort}${path}`)
+    expect(await (await scrape('/metrics')).text()).toMatch(/^coracle_raft_voters 3$/m)
+    expect((await scrape('/status')).status).toBe(404)
+  })
+
+  test('create data directories that start under cluster', LONG, async () => {
+    const [a, b, c] = (await createSite()).machines
+    const machines = [a, b, c]
+    await deploy(machines)
+    await put(a, 'app/flags/before')
+    for (const machine of machines) await machine.stop('SIGTERM')
+
+    const FOUNDERS = machines.map(({ address }) => address).join()
+    const startService = (machine: Machine) =>
+      machine.start(['../service.mjs'], {
+        ADDRESS: machine.address,
+        FOUNDERS,
+        PORT: `${machine.port}`,
+      })
+    const poll = ({ port }: Machine, path: string, method = 'GET') =>
+      expect.poll(
+        async () => (await fetch(`http://127.0.0.1:${port}${path}`, { method })).text(),
+        PATIENCE,
+      )
+    machines.forEach(startService)
+    await poll(b, '/flags/after', 'PUT').toBe('saved\n')
+    for (const machine of machines)
+      for (const name of ['before', 'after'])
+        await poll(machine, '/').toContain(`app/flags/${name}`)
+
+    // From now on, a lost disk needs no operator.
+    await c.stop('SIGKILL')
+    await c.wipe()
+    startService(c)
+    await poll(c, '/').toContain('app/flags/before')
+    await poll(c, '/metrics').toMatch(/^\S*tolerance\S* 1$/m)
+    await a.stop('SIGKILL')
+    await poll(c, '/flags/replaced', 'PUT').toBe('saved\n')
+  })
 })
