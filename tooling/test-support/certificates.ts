@@ -47,7 +47,7 @@ export function certify(
   ip: string,
   issuer?: string,
   validity: { notBefore: Date; notAfter: Date } = LONG_VALIDITY,
-  usages?: readonly (keyof typeof USAGES)[],
+  usages?: readonly ('serverAuth' | 'clientAuth')[],
 ): Certified {
   const { privateKey, publicKey } = generateKeyPairSync('ec', { namedCurve: 'P-256' })
   const altName = new SubjectAlternativeName([new GeneralName({ iPAddress: ip })])

@@ -4,7 +4,7 @@ import { existsSync } from 'node:fs'
 import { copyFile, readFile, rename, writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import { isInstalled } from '@coracle/tooling-test-support'
-import { describe, expect, test, vi } from 'vitest'
+import { describe, expect, test } from 'vitest'
 import { projectWith } from './example-projects.ts'
 import { command, createSite, type Machine, PATIENCE, unit } from './production-machines.ts'
 
@@ -32,6 +32,12 @@ async function leaderOf(machines: readonly Machine[]): Promise<Machine> {
   const found = machines.find(({ id }) => id === leader)
   if (found === undefined) throw new Error('the first machine knows no current leader')
   return found
+}
+
+async function awaitLeader(machines: readonly Machine[]): Promise<Machine> {
+  let leader!: Machine
+  await expect.poll(async () => (leader = await leaderOf(machines)), PATIENCE).toBeDefined()
+  return leader
 }
 
 /** Retries a command on the current leader until it has succeeded. */
@@ -153,7 +159,7 @@ describe.runIf(['sh', 'curl', 'openssl'].every(isInstalled))("the page's command
     const spares: Machine[] = []
     for (const isLeader of [true, false]) {
       await ready(machines[0]!)
-      const leader = await vi.waitFor(() => leaderOf(machines), PATIENCE)
+      const leader = await awaitLeader(machines)
       const removed = isLeader ? leader : machines.find((machine) => machine !== leader)!
       await onLeader(machines, command('/remove', { 'id=e': `id=${removed.id}` }))
       // Exit code 0 keeps systemd from restarting it.
@@ -222,7 +228,7 @@ describe.runIf(['sh', 'curl', 'openssl'].every(isInstalled))("the page's command
   test('reject mistyped requests, and expose only the metrics', LONG, async () => {
     const machines = (await createSite()).machines.slice(0, 3)
     await deploy(machines)
-    const leader = await vi.waitFor(() => leaderOf(machines), PATIENCE)
+    const leader = await awaitLeader(machines)
     const [follower, stopped] = machines.filter((each) => each !== leader) as [Machine, Machine]
     await expect(follower.run(command('/add'))).rejects.toThrow(/NOT_LEADER .*\(leader: [abc]\)/)
 
