@@ -14,7 +14,7 @@ import type { Host } from './host.ts'
 import { ELECTION_MS, type FaultName, LOADS, type Plan, type Step } from './plan.ts'
 
 /** All durations are in election timeouts. */
-const RESUME_TIMEOUTS = 12
+const RESUME_TIMEOUTS = 10
 const CHECK_TIMEOUTS = 30
 const LEASE_SECONDS = 30
 /** Together, the members receive more writes than a slow state machine can apply. */
