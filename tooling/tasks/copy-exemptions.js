@@ -12,7 +12,7 @@ const PRIVATE = {
   'etcd-client': ['idleWatches', 'trusted'],
   'grpc-server': ['delayed', 'Http2Error', 'waiting'],
   'kv-state-machine': ['dropped', 'KeyList', 'STORED'],
-  'raft-core': ['DiscardedSnapshotError', 'ObsoleteMoveError', 'readState'],
+  'raft-core': ['DiscardedSnapshotError', 'ObsoleteMoveError', 'states'],
   replica: ['TooLarge'],
   simulator: ['DiskCorruption', 'DiskFailure'],
   'storage-file': ['abandonedReaders'],

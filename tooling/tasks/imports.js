@@ -48,6 +48,13 @@ const ORDERS = {
   ],
 }
 
+/** These files give access to the Raft state. The entry point is among them, because it exports `stateOf`. */
+const PROTOCOL_STATE = {
+  name: 'only the protocol may access its state: add a query to Raft',
+  from: { path: '^packages/raft-core/src/', pathNot: '^packages/raft-core/src/protocol/' },
+  to: { path: String.raw`^packages/raft-core/src/protocol/(index|inspect|state)\.ts$` },
+}
+
 /**
  * @param {string} baseDir The workspace root.
  * @param {string[]} sources Source directories, relative to `baseDir`.
@@ -63,6 +70,7 @@ export async function findWrongImports(baseDir, sources) {
     validate: true,
     ruleSet: {
       forbidden: [
+        PROTOCOL_STATE,
         ...Object.entries(LAYERS).flatMap(toLayerRules),
         ...Object.entries(ORDERS).flatMap(toOrderRules),
       ],

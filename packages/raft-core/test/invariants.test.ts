@@ -250,9 +250,9 @@ describe('CheckedRaft', () => {
   test('throws as soon as an input produces an invalid state', () => {
     const raft = new CheckedRaft(init)
     raft.tick()
-    stateOf(raft).votedFor = 'b'
+    Object.assign(stateOf(raft), { votedFor: 'b' })
     expect(() => raft.tick()).not.toThrow()
-    stateOf(raft).votedFor = 'c'
+    Object.assign(stateOf(raft), { votedFor: 'c' })
     expect(() => raft.tick()).toThrow(InvariantError)
   })
 })

@@ -146,6 +146,17 @@ describe('import rules within a package', () => {
     )
   })
 
+  test.each(['index', 'inspect', 'state'])('keeps protocol/%s.ts from the node', async (name) => {
+    const files = {
+      'node/a.ts': `import '../protocol/${name}.ts'\nimport '../protocol/raft.ts'`,
+      'protocol/raft.ts': `import './${name}.ts'`,
+      [`protocol/${name}.ts`]: '',
+    }
+    expect(await check(files, 'raft-core')).toBe(
+      `node/a.ts imports protocol/${name}.ts: only the protocol may access its state: add a query to Raft`,
+    )
+  })
+
   test('rejects imports that violate the configured dependency order of directories', async () => {
     const files = {
       'kv/a.ts': `import '../watch/b.ts'`,

@@ -6,11 +6,13 @@ import type { WarningLimit } from '../warnings.ts'
 /** @internal */
 export interface GroupContext {
   readonly name: string
+  /** True if a group host runs the node. The host then detects copies and lost logs for its whole directory. */
+  readonly isHosted?: boolean
   /** True if a host has recovered the group from an old copy. It adds no member until `start` has resolved. */
   isRebuilt?: boolean
   /** Set if the group's host unloads idle replicas. */
   unloading?: UnloadContext
-  /** Set if the group has a host. */
+  /** Receives the node's metrics. */
   totals?: MetricTotals
   /** Shared by the groups of a process. */
   readonly limitWarning?: WarningLimit

@@ -1,5 +1,4 @@
 import { bindContext } from '../async-context.ts'
-import type { ActivityListener } from '../contracts/group-context.ts'
 import { hasSender, MISSING_SENDER } from '../contracts/sender.ts'
 import type { StateMachine } from '../contracts/state-machine.ts'
 import type { AppendBatch, Storage } from '../contracts/storage.ts'
@@ -10,18 +9,9 @@ import type { Message } from '../messages.ts'
 import type { NodeOptions } from '../options.ts'
 import { CLUSTER_ID_INDEX } from '../protocol/cluster-id.ts'
 import { entryBytes } from '../protocol/entry-window.ts'
-import {
-  fitnessOf,
-  isBlocked,
-  lacksFollower,
-  needsNoTicks,
-  suspendProbation,
-  ticksUntilWork,
-} from '../protocol/idle.ts'
-import { type Effects, type FetchWork, type Raft, stateOf } from '../protocol/raft.ts'
+import type { Effects, FetchWork, Raft } from '../protocol/raft.ts'
 import type { Trace } from '../trace.ts'
 import type { Entry, LogIndex, NodeId, Peer, SnapshotMeta, Term } from '../types.ts'
-import { sleep } from '../waiting.ts'
 import type { Warn } from '../warnings.ts'
 import { Addresses, hasAddress } from './members/addresses.ts'
 import { Applier } from './applier.ts'
@@ -31,9 +21,11 @@ import { CommandCopier } from './proposals/command-copier.ts'
 import { ConflictWarnings } from './warnings/conflict-warnings.ts'
 import { validateConsistency } from './consistency.ts'
 import { Forwarding } from './proposals/forwarding.ts'
+import { GroupAttachment } from './group-attachment.ts'
 import { handOver } from './members/hand-over.ts'
 import { Inbox } from './scheduling/inbox.ts'
 import { Lifetime } from './scheduling/lifetime.ts'
+import { rejectLostLog } from './lost-log.ts'
 import type { Metric } from './metrics/metric.ts'
 import { ProtocolMeter } from './metrics/protocol-meter.ts'
 import { COUNTER, DURATION, MetricRecorder } from './metrics/recorder.ts'
@@ -118,8 +110,8 @@ export class RunLoop<Result> {
   readonly #meter: ProtocolMeter
   readonly #conflicts: ConflictWarnings
   readonly #progress: ProgressWarnings
-  /** Decides when the node of a group pauses. Null outside a shared transport. */
-  readonly #activity: ActivityListener | null
+  /** Null outside a shared transport. */
+  readonly #group: GroupAttachment | null
   /** The commit index that was persisted before this node started. Reads never precede it. */
   readonly #commitIndexAtStart: LogIndex
 
@@ -130,7 +122,6 @@ export class RunLoop<Result> {
   /** Whether the last write was synchronous, so that the next one probably is too. */
   #storageBlocks = false
   #closed: Promise<void> | null = null
-  #isPaused = false
   /** True once the node has detected a lost log. It then runs no further iteration. */
   #isRejected = false
   #hasReportedMissingSender = false
@@ -151,7 +142,8 @@ export class RunLoop<Result> {
     this.#maySendProposals = parts.maySendProposals
     this.#budgets = parts.budgets
     this.#known = { term: raft.term, leader: raft.leader }
-    const isHosted = transport.raftGroup?.totals !== undefined
+    const group = transport.raftGroup
+    const isHosted = group?.isHosted === true
     this.#rejection = isHosted ? null : parts.rejection
     const lifetime = new Lifetime({
       end: (refusal) => this.#end(refusal),
@@ -168,7 +160,7 @@ export class RunLoop<Result> {
     this.#ticker = ticker
     this.#inbox = new Inbox(scheduler, options)
     this.#addresses = new Addresses(transport, parts.contacts)
-    const recorder = new MetricRecorder(transport.raftGroup?.totals)
+    const recorder = new MetricRecorder(group?.totals)
     this.#recorder = recorder
     this.#meter = new ProtocolMeter(recorder)
     const firstId = randomFirstId(environment)
@@ -185,63 +177,23 @@ export class RunLoop<Result> {
     const shared = { scheduler, ticker, lifetime, writes, applier, snapshots, recorder }
     this.#snapshots = new Snapshots({ ...parts, ...shared })
     this.#watchers = new Watchers(raft)
-    const isGroup = transport.raftGroup !== undefined
-    this.#progress = new ProgressWarnings({
+    const isGroup = group !== undefined
+    const progress = new ProgressWarnings({
       raft,
+      options,
       environment,
       applier,
       snapshots,
       report,
       isGroup,
     })
+    this.#progress = progress
     this.#conflicts = new ConflictWarnings(raft, options, parts.warn, { isGroup, isHosted })
     this.#commitIndexAtStart = raft.applicableIndex
-    this.#activity =
-      transport.raftGroup?.attach({
-        raft,
-        options,
-        isQuiet: () => this.#isQuiet(),
-        isBlocked: () => isBlocked(stateOf(raft)),
-        mayPause: (follower) => needsNoTicks(stateOf(raft), follower),
-        fitnessOf: (id) => fitnessOf(stateOf(raft), id),
-        lacksFollower: () => lacksFollower(stateOf(raft)),
-        snapshotFailure: () => this.#snapshots.failure,
-        ticksUntilWork: () => ticksUntilWork(stateOf(raft)),
-        setResponsive(isResponsive) {
-          raft.passIdleTime(environment.now())
-          raft.setResponsive(isResponsive)
-        },
-        suspendProbation: () => suspendProbation(stateOf(raft)),
-        seekLeader: () => scheduler.enqueue(() => raft.seekLeader()),
-        stopTimers: () => this.#setPaused(true),
-        startTimers: () => this.#setPaused(false),
-        backup: (waiting) => this.backup({ ...waiting, mayStall: true }),
-        close: () => this.close({ handOver: false }),
-        stop: (cause) => this.lifetime.end({ cause }),
-      }) ?? null
-  }
-
-  #hasRequests(): boolean {
-    return this.#proposals.size > 0 || !this.#reads.isIdle || !this.operations.isIdle
-  }
-
-  #isQuiet(): boolean {
-    if (this.#hasRequests() || !this.isOpen || !this.#scheduler.isIdle) return false
-    // A snapshot in progress may be blocked by the same disk.
-    if (isBlocked(stateOf(this.#raft))) return true
-    if (this.#backups?.needsTicks(this.#snapshots.index)) return false
-    return this.#snapshots.isIdle && (this.#raft.leader === null || this.#raft.isIdle)
-  }
-
-  #setPaused(isPaused: boolean): void {
-    if (this.lifetime.isOver) return
-    this.#isPaused = isPaused
-    this.#progress.setPaused(isPaused)
-    this.#raft.passIdleTime(this.#environment.now())
-    if (!isPaused) return this.#ticker.start()
-    this.#ticker.stop()
-    this.#forwarding.releaseMemory()
-    this.copier.releaseMemory()
+    const attached = { raft, options, environment, lifetime, scheduler, ticker, progress }
+    this.#group = isGroup
+      ? new GroupAttachment(group, { ...attached, snapshots: this.#snapshots, loop: this })
+      : null
   }
 
   /** Returns whether the message has a sender, and warns about the first that has none. */
@@ -322,10 +274,10 @@ export class RunLoop<Result> {
   }
 
   status(): NodeStatus {
-    if (this.#isPaused) this.#raft.passIdleTime(this.#environment.now())
+    if (this.#group?.isPaused) this.#raft.passIdleTime(this.#environment.now())
     const status = statusOf(this.#raft, this.#snapshots, this.#applier)
     if (this.lifetime.isOver) return stoppedStatus(status)
-    return this.#isPaused ? { ...status, isPaused: true } : status
+    return this.#group?.isPaused ? { ...status, isPaused: true } : status
   }
 
   metrics(): readonly Metric[] {
@@ -339,6 +291,19 @@ export class RunLoop<Result> {
 
   watch(waiting: Waiting): AsyncIterable<NodeStatus> {
     return this.#watchers.watch(() => this.status(), waiting)
+  }
+
+  get hasRequests(): boolean {
+    return this.#proposals.size > 0 || !this.#reads.isIdle || !this.operations.isIdle
+  }
+
+  get backupNeedsTicks(): boolean {
+    return this.#backups?.needsTicks(this.#snapshots.index) === true
+  }
+
+  releaseMemory(): void {
+    this.#forwarding.releaseMemory()
+    this.copier.releaseMemory()
   }
 
   /** Whether the node accepts requests. */
@@ -362,7 +327,7 @@ export class RunLoop<Result> {
       ticker: this.#ticker,
       options: this.#options,
     }
-    this.#activity?.noteStop()
+    this.#group?.activity.noteStop()
     if (mayHandOver && this.#raft.successors.length > 0)
       await handOver(access).catch((error: unknown) => this.lifetime.fail(error))
     const isCleanStop = !this.lifetime.isOver
@@ -394,7 +359,7 @@ export class RunLoop<Result> {
     this.#ticker.stop()
     this.#progress.setPaused(false)
     // Paused followers rely on being told.
-    this.#activity?.noteStop()
+    this.#group?.activity.noteStop()
     this.#scheduler.stop(refusal)
     this.#proposals.stop(refusal)
     this.#reads.stop(refusal)
@@ -408,36 +373,25 @@ export class RunLoop<Result> {
     try {
       this.#iterate()
     } catch (error) {
-      if (error instanceof LostLogError && this.#rejection !== null)
-        this.lifetime.spawn(this.#rejectStorage(this.#rejection))
-      else this.lifetime.fail(error)
+      const rejection = this.#rejection
+      if (!(error instanceof LostLogError) || rejection === null) return this.lifetime.fail(error)
+      this.#isRejected = true
+      this.lifetime.spawn(
+        rejectLostLog({
+          raft: this.#raft,
+          rejection,
+          writes: this.#writes,
+          environment: this.#environment,
+          options: this.#options,
+          signal: this.lifetime.signal,
+        }),
+      )
     }
   }
 
-  /** Stores the rejection before the node fails, because any sign of the failure may end the process. */
-  async #rejectStorage(rejection: RejectionRecord): Promise<never> {
-    this.#isRejected = true
-    const { term, votedFor, commitIndex } = stateOf(this.#raft)
-    const batch = this.#raft.finalWrite()
-    const stored = new Promise<string>((resolve) =>
-      this.#writes.add(() =>
-        rejection.store('lost-log', { term, votedFor, commitIndex }, batch).then(resolve),
-      ),
-    )
-    const { requestTimeoutTicks, tickMs } = this.#options
-    const timeout = sleep(this.#environment, requestTimeoutTicks * tickMs, this.lifetime.signal)
-    const advice = await Promise.race([
-      stored,
-      timeout.then(() => rejection.describeUnstored('lost-log', 'the write has timed out')),
-    ])
-    throw new LostLogError(advice)
-  }
-
   #iterate(): void {
-    this.#nowMs = this.#environment.now()
-    if (this.#isPaused) this.#raft.passIdleTime(this.#nowMs)
-    else this.#raft.clock(this.#nowMs)
-    if (this.#activity !== null && this.#hasRequests()) this.#activity.noteRequest()
+    this.#readClock()
+    if (this.#group !== null && this.hasRequests) this.#group.activity.noteRequest()
     this.#stepMessages()
     this.#stepPeerEvents()
     const hasWorked = this.#scheduler.runJobs()
@@ -454,8 +408,14 @@ export class RunLoop<Result> {
     this.#watchers.notifyIfChanged(this.#raft)
     this.#scheduler.runAttempts()
     this.#updateBudgets()
-    this.#activity?.afterIteration(hasTicked, hasWorked)
+    this.#group?.activity.afterIteration(hasTicked, hasWorked)
     if (this.#raft.isRemoved) this.#stopIfRemoved()
+  }
+
+  #readClock(): void {
+    this.#nowMs = this.#environment.now()
+    if (this.#group?.isPaused) this.#raft.passIdleTime(this.#nowMs)
+    else this.#raft.clock(this.#nowMs)
   }
 
   #stepMessages(): void {

@@ -1,7 +1,6 @@
 import { decodeMembership, encodeMembership } from '../codec/records.ts'
 import type { PeerStatus } from '../protocol/progress.ts'
-import { type Raft, stateOf } from '../protocol/raft.ts'
-import { isBacklogged } from '../protocol/state.ts'
+import type { Raft } from '../protocol/raft.ts'
 import type { Role } from '../trace.ts'
 import type { LogIndex, Membership, NodeId, Term } from '../types.ts'
 
@@ -105,7 +104,7 @@ export function statusOf(
     ...(raft.isLeaderDown ? { isLeaderDown: true } : {}),
     ...(snapshots.failure === null ? {} : { snapshotFailure: snapshots.failure }),
     ...(isRestoring ? { isRestoring } : {}),
-    ...(isBacklogged(stateOf(raft)) ? { isBacklogged: true } : {}),
+    ...(raft.stalls.isBacklogged ? { isBacklogged: true } : {}),
   }
 }
 

@@ -2,6 +2,7 @@ import type { AppendBatch } from '../contracts/storage.ts'
 import type { InstallSnapshot } from '../messages.ts'
 import type { ProtocolOptions } from '../options.ts'
 import type { Entry, LogIndex, MembershipChange, NodeId, Position, SnapshotMeta } from '../types.ts'
+import { stateOf } from './inspect.ts'
 import { checkStart, checkState, checkStep, type Summary, summarize } from './invariants.ts'
 import {
   type Effects,
@@ -10,7 +11,6 @@ import {
   type ProtocolMessage,
   Raft,
   type RaftInit,
-  stateOf,
 } from './raft.ts'
 
 /**
@@ -47,6 +47,10 @@ export class CheckedRaft extends Raft {
 
   override setResponsive(isResponsive: (id: NodeId) => boolean): void {
     this.#checked(super.setResponsive(isResponsive))
+  }
+
+  override suspendProbation(): void {
+    this.#checked(super.suspendProbation())
   }
 
   override seekLeader(): void {

@@ -9,6 +9,6 @@ export {
   type ProtocolMessage,
   type RaftInit,
   type ReadOutcome,
-  stateOf,
 } from './raft.ts'
+export { stateOf } from './inspect.ts'
 export { CheckedRaft } from './checked-raft.ts'

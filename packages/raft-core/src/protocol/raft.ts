@@ -1,11 +1,12 @@
 import type { AppendBatch } from '../contracts/storage.ts'
 import { assert } from '../errors.ts'
-import type { InstallSnapshot } from '../messages.ts'
+import type { InstallSnapshot, RequestVote } from '../messages.ts'
 import type { ProtocolOptions } from '../options.ts'
 import type { Role } from '../trace.ts'
 import type {
   ClusterId,
   Entry,
+  HardState,
   LogIndex,
   Membership,
   MembershipChange,
@@ -17,13 +18,26 @@ import type {
 import { type ApplyTiming, noteApplied, startRound } from './apply-pace.ts'
 import { type Admission, admit, neededTicks } from './backlog.ts'
 import { noteLoss } from './blocked-replication.ts'
-import { awaitInitialMember, isBootstrapBlocked, silentInitialMembers } from './bootstrap.ts'
-import { isCaughtUp, mayPromote } from './catch-up.ts'
+import {
+  awaitInitialMember,
+  hasVotedWithoutLog,
+  isBootstrapBlocked,
+  silentInitialMembers,
+} from './bootstrap.ts'
+import { isCaughtUp, isReportedLoading, mayPromote } from './catch-up.ts'
 import { isRecentlyActive } from './check-quorum.ts'
 import { advanceCommitIndex, sendCommitIndex } from './commit.ts'
 import { type Effects, finishWrite, isUnsaved, takeEffects, takeFinalWrite } from './effects.ts'
 import { broadcastHeartbeat } from './heartbeat.ts'
-import { isIdle, passIdleTime, setResponsive } from './idle.ts'
+import {
+  type IdleQueries,
+  idleQueries,
+  isIdle,
+  passIdleTime,
+  setResponsive,
+  suspendProbation,
+} from './idle.ts'
+import { registerState } from './inspect.ts'
 import {
   announceSnapshot,
   compactableIndex,
@@ -52,6 +66,7 @@ import { campaign, countOwnVote, forgetLeader, mayCampaign, probe } from './requ
 import { restart } from './restart.ts'
 import { drawElectionTimeout, restartElectionTimer } from './roles.ts'
 import { advanceClock, noteWriteDone } from './stalled-leader.ts'
+import { type Stalls, stallsOf } from './stalls.ts'
 import { createState, membership, progressOf, type RaftInit, type RaftState } from './state.ts'
 import { type ProtocolMessage, step } from './step.ts'
 import { tick } from './tick.ts'
@@ -63,18 +78,6 @@ export type { PeerStatus } from './progress.ts'
 export type { ProposeOutcome } from './propose.ts'
 export type { RaftInit } from './state.ts'
 export type { ProtocolMessage } from './step.ts'
-
-let readState: (raft: Raft) => RaftState
-
-/**
- * Returns the internal state of a Raft instance, for tests, invariant checks and the queries of
- * idle.ts. Callers must not modify the state.
- *
- * @internal
- */
-export function stateOf(raft: Raft): RaftState {
-  return readState(raft)
-}
 
 /**
  * Implements the Raft protocol for one node as a synchronous state machine. It performs no I/O, and
@@ -89,16 +92,13 @@ export function stateOf(raft: Raft): RaftState {
 export class Raft {
   readonly #raft: RaftState
 
-  static {
-    readState = (raft) => raft.#raft
-  }
-
   constructor(init: RaftInit) {
     if (init.options.reads === 'lease' && init.now === undefined)
       throw new RangeError(
         'lease reads need a clock: pass `now` to the constructor and call clock() regularly',
       )
     this.#raft = createState(init)
+    registerState(this, this.#raft)
     restart(this.#raft, init)
     this.#raft.startedInTerm = this.#raft.term
     restartElectionTimer(this.#raft)
@@ -130,6 +130,15 @@ export class Raft {
    */
   setResponsive(wouldReply: (id: NodeId) => boolean): void {
     setResponsive(this.#raft, wouldReply)
+  }
+
+  /**
+   * Keeps a leader without ticks from transferring its leadership to a preferred member.
+   *
+   * @internal
+   */
+  suspendProbation(): void {
+    suspendProbation(this.#raft)
   }
 
   /**
@@ -511,6 +520,32 @@ export class Raft {
    */
   get isIdle(): boolean {
     return isIdle(this.#raft)
+  }
+
+  /** @internal */
+  get idleQueries(): IdleQueries {
+    return idleQueries(this.#raft)
+  }
+
+  /** @internal */
+  get stalls(): Stalls {
+    return stallsOf(this.#raft)
+  }
+
+  /** @internal */
+  get hardState(): HardState {
+    const { term, votedFor, commitIndex } = this.#raft
+    return { term, votedFor, commitIndex }
+  }
+
+  /** @internal */
+  hasVotedWithoutLog(request: RequestVote): boolean {
+    return hasVotedWithoutLog(this.#raft, request)
+  }
+
+  /** @internal */
+  isReportedLoading(id: NodeId): boolean {
+    return isReportedLoading(this.#raft, id)
   }
 
   /** Whether a leadership transfer is in progress, during which proposals are rejected. */

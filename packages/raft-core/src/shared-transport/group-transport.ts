@@ -46,8 +46,8 @@ export class GroupTransport implements Transport, Closable {
   declare readonly maxMessageBytes?: number
   readonly reportsPeerStatus: boolean
   readonly raftGroup: GroupContext
-  /** Null outside a group host, where every node id is the id of a process. */
-  readonly generation: number | null
+  /** 0 outside a group host, where every node id is the id of a process. */
+  readonly generation: number
   /** The node that uses this transport, if any. */
   member: GroupMember | null = null
   pausing: Pausing | null = null
@@ -61,18 +61,26 @@ export class GroupTransport implements Transport, Closable {
   #isStarted = false
   #peers: readonly [readonly Peer[], readonly NodeId[]] = [[], []]
 
-  constructor(name: string, shared: SharedState, generation: number | null = null) {
+  constructor(
+    name: string,
+    shared: SharedState,
+    {
+      isHosted = false,
+      generation = 0,
+    }: { readonly isHosted?: boolean; readonly generation?: number } = {},
+  ) {
     const nameBytes = checkGroupName(name)
     const { maxMessageBytes, reportsPeerStatus = false } = shared.transport
     this.#name = name
     this.#shared = shared
     this.generation = generation
     this.reportsPeerStatus = reportsPeerStatus
-    this.nodeId = formatReplicaId(shared.id, generation ?? 0)
+    this.nodeId = formatReplicaId(shared.id, generation)
     if (maxMessageBytes !== undefined)
       this.maxMessageBytes = maxMessageBytes - OVERHEAD_BYTES - nameBytes
     this.raftGroup = {
       name,
+      isHosted,
       limitWarning: shared.limitWarning,
       queueTransfer: (to, request) => this.#queueTransfer(to, request),
       attach: (member) => this.#attach(member),
@@ -92,7 +100,7 @@ export class GroupTransport implements Transport, Closable {
     options?: { readonly isBestEffort?: boolean },
   ): Promise<boolean> {
     // A host has checked its whole directory.
-    if (this.generation !== null) return false
+    if (this.raftGroup.isHosted) return false
     return (await this.#shared.transport.isRunningAt?.(address, options)) ?? false
   }
 
@@ -221,7 +229,7 @@ export class GroupTransport implements Transport, Closable {
       pacer: this.#shared.pacer,
       environment: this.#shared.environment,
       routes: this.#routes,
-      isHosted: this.generation !== null,
+      isHosted: this.raftGroup.isHosted === true,
       send: ({ link, generations }, kind, body) =>
         link.outbox.sendControl(encodePacket(kind, name, body, generations)),
     })
@@ -247,7 +255,7 @@ export class GroupTransport implements Transport, Closable {
 
   #list(id: NodeId, listing: Listing, handlers: TransportHandlers): void {
     const { links, environment } = this.#shared
-    const peer = this.generation === null ? { process: id, generation: 0 } : parseReplicaId(id)
+    const peer = this.raftGroup.isHosted ? parseReplicaId(id) : { process: id, generation: 0 }
     const link = links.list(peer.process, listing)
     const known = this.#routes.get(id)
     if (known !== undefined) {
@@ -262,7 +270,7 @@ export class GroupTransport implements Transport, Closable {
     const route: Route = {
       group: this.#name,
       id,
-      generations: { from: this.generation ?? 0, to: peer.generation },
+      generations: { from: this.generation, to: peer.generation },
       link,
       pausing: this.pausing,
       handlers,

@@ -182,7 +182,9 @@ export function scriptedProcess({
       receive(id, Kind.echo, 0)
     },
     async join({ name = 'room', peers = ['a', 'b', 'c'].map((id) => peer(id)), ...own } = {}) {
-      const group = new GroupTransport(name, sharing.state, own.generation)
+      const hosted =
+        typeof own.generation === 'number' ? { isHosted: true, generation: own.generation } : {}
+      const group = new GroupTransport(name, sharing.state, hosted)
       const messages: Message[] = []
       const events: string[] = []
       own.beforeStart?.(group)

@@ -58,7 +58,10 @@ export class Run<Group extends HostedGroup> {
     const { name, record } = owner
     this.#context = context
     this.#owner = owner
-    const transport = new GroupTransport(name, context.shared, record.generation)
+    const transport = new GroupTransport(name, context.shared, {
+      isHosted: true,
+      generation: record.generation,
+    })
     this.transport = transport
     transport.admits = (message) => this.#admits(message)
     transport.raftGroup.totals = context.totals

@@ -1,9 +1,8 @@
 import type { Transport } from '../../contracts/transport.ts'
 import { RaftError } from '../../errors.ts'
 import { changeOptions, type LiveOptions, type NodeOptions } from '../../options.ts'
-import { isReportedLoading } from '../../protocol/catch-up.ts'
 import type { MembershipRefusal } from '../../protocol/membership-change.ts'
-import { type Raft, stateOf } from '../../protocol/raft.ts'
+import type { Raft } from '../../protocol/raft.ts'
 import type { Membership, MembershipChange, NodeId, Peer, Term } from '../../types.ts'
 import { unlessAborted } from '../../waiting.ts'
 import { type NodeContext, addMember, replaceMember, type Replacement } from './add-member.ts'
@@ -187,7 +186,7 @@ export class Operations {
   #findLoading(changes: readonly MembershipChange[]): NodeId | undefined {
     return changes
       .flatMap((change) => (change.type === 'promote-learner' ? change.id : []))
-      .find((id) => isReportedLoading(stateOf(this.#raft), id))
+      .find((id) => this.#raft.isReportedLoading(id))
   }
 
   /** Gives those learners an election timeout to finish. */

@@ -1,7 +1,6 @@
 import type { RequestVote } from '../../messages.ts'
 import type { NodeOptions } from '../../options.ts'
-import { hasVotedWithoutLog } from '../../protocol/bootstrap.ts'
-import { type Raft, stateOf } from '../../protocol/raft.ts'
+import type { Raft } from '../../protocol/raft.ts'
 import type { ClusterId, NodeId } from '../../types.ts'
 import type { Warn } from '../../warnings.ts'
 
@@ -45,7 +44,7 @@ export class ConflictWarnings {
 
   /** Call this after the protocol has handled the request. */
   noteVoteRequest(request: RequestVote): void {
-    if (!this.#mayReportVote || !hasVotedWithoutLog(stateOf(this.#raft), request)) return
+    if (!this.#mayReportVote || !this.#raft.hasVotedWithoutLog(request)) return
     this.#mayReportVote = false
     this.#warn(
       `node ${this.#raft.id} has voted in an existing cluster, although it has no log. That is expected ` +

@@ -1,8 +1,5 @@
 import { type Environment, runAfter } from '../../environment.ts'
-import { hasBlockedFollower } from '../../protocol/blocked-replication.ts'
-import { type Raft, stateOf } from '../../protocol/raft.ts'
-import { isSlowButIrreplaceable } from '../../protocol/stalled-leader.ts'
-import { isBacklogged, isDiskStalled } from '../../protocol/state.ts'
+import type { Raft } from '../../protocol/raft.ts'
 import { OUTAGE_MS, type Warn } from '../../warnings.ts'
 
 const STALL_MS = 60_000
@@ -53,6 +50,7 @@ type Stall = keyof typeof STALLS
 
 interface Parts {
   readonly raft: Raft
+  readonly options: { readonly electionTicks: number; readonly tickMs: number }
   readonly environment: Environment
   readonly applier: { readonly isRestoring: boolean }
   readonly snapshots: { readonly isReadingState: boolean }
@@ -78,7 +76,7 @@ export class ProgressWarnings {
     this.#stall = stall
     if (stall === null) return
     // A slow write is remembered for a while, but a single one needs no warning.
-    const isIdle = stall === 'writes' && stateOf(this.#parts.raft).effects.writing === null
+    const isIdle = stall === 'writes' && !this.#parts.raft.stalls.isWriting
     this.#stalledMs = beforeMs + (isIdle ? 0 : elapsedMs)
     const { code, limitMs, message } = STALLS[stall]
     if (beforeMs >= limitMs || this.#stalledMs < limitMs) return
@@ -104,20 +102,20 @@ export class ProgressWarnings {
 
   #findStall(): Stall | null {
     const { raft, applier, snapshots, isGroup } = this.#parts
-    const state = stateOf(raft)
-    if (isSlowButIrreplaceable(state)) return 'writes'
-    if (isDiskStalled(state)) return 'disk'
+    const { stalls } = raft
+    if (stalls.isSlowButIrreplaceable) return 'writes'
+    if (stalls.isDiskStalled) return 'disk'
     if (applier.isRestoring) return 'restore'
     // A large snapshot takes long, and a stalled one has its own warning.
     const isTakingSnapshot = snapshots.isReadingState
     // Under overload, each call of `apply` takes seconds.
-    const { electionTicks, tickMs } = state.options
-    const maxTicks = isBacklogged(state) ? STALL_MS / 2 / tickMs : electionTicks
-    if (state.unappliedTicks >= maxTicks && !isTakingSnapshot) return 'apply'
-    if (isBacklogged(state)) return 'backlog'
+    const { electionTicks, tickMs } = this.#parts.options
+    const maxTicks = stalls.isBacklogged ? STALL_MS / 2 / tickMs : electionTicks
+    if (stalls.unappliedTicks >= maxTicks && !isTakingSnapshot) return 'apply'
+    if (stalls.isBacklogged) return 'backlog'
     // For groups, the transport reports each lost process once.
     if (isGroup) return null
-    if (hasBlockedFollower(state)) return 'replication'
+    if (stalls.hasBlockedFollower) return 'replication'
     // A blocked bootstrap has its own warning.
     return raft.leader === null && raft.bootstrapBlockers === null ? 'leader' : null
   }
