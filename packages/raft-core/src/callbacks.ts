@@ -1,5 +1,5 @@
 /** Keeps a failure in an application's callback from ending the process. */
-import { emitWarning, type Warn } from './warnings.ts'
+import { emitWarning, type SafeWarn, type Warn } from './warnings.ts'
 
 type Handler = (error: unknown) => void
 
@@ -49,8 +49,9 @@ export function warnOnRejection<Args extends unknown[]>(
  *
  * @internal
  */
-export function warnThrough(onWarning: Warn | undefined): Warn {
-  return guardCallback(onWarning ?? emitWarning, warnOfFailure('onWarning'))
+export function warnThrough(onWarning: Warn | undefined): SafeWarn {
+  const guarded = guardCallback(onWarning ?? emitWarning, warnOfFailure('onWarning'))
+  return Object.assign(guarded, { neverThrows: true } as const)
 }
 
 /**

@@ -12,7 +12,13 @@ export {
   warnThrough,
 } from './callbacks.ts'
 export type { WarningCode } from './warning-codes.ts'
-export { describeUnknownOption, emitWarning, type Warn, warnUnknownOptions } from './warnings.ts'
+export {
+  describeUnknownOption,
+  emitWarning,
+  type SafeWarn,
+  type Warn,
+  warnUnknownOptions,
+} from './warnings.ts'
 
 /**
  * Creates a TypeError for an argument of the wrong type, such as `id must be a string, not number`.

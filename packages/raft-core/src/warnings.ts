@@ -1,8 +1,19 @@
 /** Reports likely mistakes, and problems that no call can report as an error. */
 import type { WarningCode } from './warning-codes.ts'
 
-/** @internal */
+/**
+ * Emits a warning, and may throw an exception from the application's callback.
+ *
+ * @internal
+ */
 export type Warn = (message: string, code: WarningCode) => void
+
+/**
+ * A `Warn` that never throws, so that a running node can call it. Only `warnThrough` creates one.
+ *
+ * @internal
+ */
+export type SafeWarn = Warn & { readonly neverThrows: true }
 
 /**
  * Receives a warning. `code`, such as `NO_LEADER`, is always passed and is stable, whereas `message` may

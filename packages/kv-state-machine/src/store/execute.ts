@@ -1,6 +1,6 @@
 /** Admits and proposes the writes of a store. */
 import { RaftError, type RaftNode, type Waiting } from '@coracle/raft-core'
-import type { Warn } from '@coracle/raft-core/checks'
+import type { SafeWarn } from '@coracle/raft-core/checks'
 import { encodeCommand } from '../commands/command-codec.ts'
 import type { CommandInit, OperationInit } from '../commands/inits.ts'
 import type { KvResult } from '../commands/types.ts'
@@ -24,7 +24,7 @@ export function createExecute(
     readonly stateMachine: KvStateMachine
     readonly maxPendingWrites: number
     readonly quotaBackendBytes: number
-    readonly report: Warn
+    readonly report: SafeWarn
   },
   rejections: Rejections,
 ): Execute {

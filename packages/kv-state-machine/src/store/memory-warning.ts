@@ -1,5 +1,5 @@
 /** Warns before the in-memory stores of a process exhaust its memory. All members would do so together. */
-import type { Warn } from '@coracle/raft-core/checks'
+import type { SafeWarn } from '@coracle/raft-core/checks'
 import type { KvStateMachine } from '../machine/contract.ts'
 import { followChanges } from '../maintenance/follow-changes.ts'
 
@@ -23,7 +23,7 @@ interface Host {
 /** Covers all stores, because a process may run thousands of groups. */
 const usage = { bytes: 0, checkedBytes: 0, warnedBytes: 0 }
 
-export function memoryWarning(stateMachine: KvStateMachine, report: Warn): Disposable {
+export function memoryWarning(stateMachine: KvStateMachine, report: SafeWarn): Disposable {
   let countedBytes = 0
   // A long command can end after the store has stopped.
   let isStopped = false
@@ -44,7 +44,7 @@ export function memoryWarning(stateMachine: KvStateMachine, report: Warn): Dispo
   }
 }
 
-function check(report: Warn): void {
+function check(report: SafeWarn): void {
   usage.checkedBytes = usage.bytes
   if (usage.bytes < usage.warnedBytes / 2) usage.warnedBytes = 0
   if (usage.warnedBytes > 0 || usage.bytes < MIN_BYTES) return

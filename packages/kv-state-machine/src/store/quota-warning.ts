@@ -1,4 +1,4 @@
-import type { Warn } from '@coracle/raft-core/checks'
+import type { SafeWarn } from '@coracle/raft-core/checks'
 
 const WARNING_PERCENT = 80
 /** Much lower, so that periodic compaction rarely causes the warning to repeat. */
@@ -12,7 +12,7 @@ export function quotaWarning({
 }: {
   readonly stateMachine: { readonly sizeInUse: number }
   readonly quotaBackendBytes: number
-  readonly report: Warn
+  readonly report: SafeWarn
 }): () => void {
   let hasWarned = false
   return () => {

@@ -2,6 +2,7 @@
 import type { RaftError } from '../errors.ts'
 import type { ClusterId, LogIndex, Membership, NodeId, Term } from '../types.ts'
 import type { WarningLimit } from '../warnings.ts'
+import type { IdleQueries } from './idle-queries.ts'
 
 /** @internal */
 export interface GroupContext {
@@ -47,7 +48,7 @@ export interface TransferSlot {
 }
 
 /** A running node, as the shared transport sees it. */
-export interface GroupMember {
+export interface GroupMember extends IdleQueries {
   readonly raft: {
     readonly id: NodeId
     readonly term: Term
@@ -71,18 +72,8 @@ export interface GroupMember {
   }
   /** Whether no request is waiting, and the node is idle, is blocked, or has no leader. */
   isQuiet(): boolean
-  /** Whether the node is not the leader, and waits for its disk or its state machine. */
-  isBlocked(): boolean
-  /** On a leader, whether a follower has all entries, or reports that it is blocked. */
-  mayPause(follower: NodeId): boolean
-  /** The node's own health and priority as one number, or those that a follower has last reported. */
-  fitnessOf(id: NodeId): number
-  /** On a leader, whether any follower is unresponsive, blocked or catching up. */
-  lacksFollower(): boolean
   /** The node's `snapshotFailure`, or null. */
   snapshotFailure(): string | null
-  /** The time after which a paused node has work to do even if nothing happens, or Infinity. */
-  ticksUntilWork(): number
   /** Reports to a paused leader which followers would reply to heartbeats. */
   setResponsive(isResponsive: (follower: NodeId) => boolean): void
   /** Keeps a paused leader from waking to transfer its leadership. */

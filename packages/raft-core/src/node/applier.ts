@@ -6,7 +6,7 @@ import { InvariantError, RaftError } from '../errors.ts'
 import type { NodeOptions } from '../options.ts'
 import type { Raft } from '../protocol/raft.ts'
 import type { Entry, LogIndex, Term } from '../types.ts'
-import type { Warn } from '../warnings.ts'
+import type { SafeWarn } from '../warnings.ts'
 import { DURATION, type MetricRecorder } from './metrics/recorder.ts'
 import type { Proposals } from './proposals/proposals.ts'
 import type { StateSnapshots } from './snapshots/state-snapshots.ts'
@@ -26,7 +26,7 @@ export class Applier<Result> {
   readonly #snapshots: Snapshots
   readonly #proposals: Proposals<Result>
   readonly #options: Pick<NodeOptions, 'maxApplyBytes'>
-  readonly #warn: Warn
+  readonly #report: SafeWarn
   readonly #environment: Environment
   readonly #recorder: MetricRecorder
   readonly #monitor: ApplyMonitor
@@ -49,7 +49,7 @@ export class Applier<Result> {
     readonly storage: Storage
     readonly stateMachine: Pick<StateMachine<Result>, 'apply'>
     readonly snapshots: Snapshots
-    readonly report: Warn
+    readonly report: SafeWarn
     readonly proposals: Proposals<Result>
     readonly options: Pick<NodeOptions, 'maxApplyBytes'>
     readonly environment: Environment
@@ -63,7 +63,7 @@ export class Applier<Result> {
     this.#options = parts.options
     this.#environment = parts.environment
     this.#recorder = parts.recorder
-    this.#warn = parts.report
+    this.#report = parts.report
     this.#monitor = new ApplyMonitor(parts.stateMachine, parts.report)
     this.#appliedTerm = parts.raft.termAt(parts.raft.appliedIndex)
     this.#changedIndex = parts.raft.appliedIndex
@@ -152,7 +152,7 @@ export class Applier<Result> {
       this.#includedIndex = includedIndex
       this.#skipTo(index)
       if (includedIndex > index)
-        this.#warn(
+        this.#report(
           `the snapshot of entry ${index} contains commands up to entry ${includedIndex}, which ` +
             'the node does not apply again. Backups of this state machine may be unusable: start ' +
             'the read before snapshot returns, or in prepareSnapshot',

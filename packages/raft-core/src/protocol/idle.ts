@@ -1,4 +1,4 @@
-import type { GroupMember } from '../contracts/group-context.ts'
+import type { IdleQueries } from '../contracts/idle-queries.ts'
 import { DEFAULT_PRIORITY } from '../options.ts'
 import type { NodeId } from '../types.ts'
 import { hasOtherAddress } from './address-change.ts'
@@ -14,12 +14,6 @@ import { isDiskStalled, membership, progressOf, type RaftState } from './state.t
  * Lets a node run without ticks for a while. Raft's safety does not depend on timing (§5.6), apart
  * from leases. The caller must detect a failed leader by other means in the meantime.
  */
-
-/** The functions of this file with which a group decides whether to pause. */
-export type IdleQueries = Pick<
-  GroupMember,
-  'isBlocked' | 'mayPause' | 'fitnessOf' | 'lacksFollower' | 'ticksUntilWork'
->
 
 export function idleQueries(raft: RaftState): IdleQueries {
   return {

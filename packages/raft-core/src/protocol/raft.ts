@@ -1,3 +1,4 @@
+import type { IdleQueries } from '../contracts/idle-queries.ts'
 import type { AppendBatch } from '../contracts/storage.ts'
 import { assert } from '../errors.ts'
 import type { InstallSnapshot, RequestVote } from '../messages.ts'
@@ -29,14 +30,7 @@ import { isRecentlyActive } from './check-quorum.ts'
 import { advanceCommitIndex, sendCommitIndex } from './commit.ts'
 import { type Effects, finishWrite, isUnsaved, takeEffects, takeFinalWrite } from './effects.ts'
 import { broadcastHeartbeat } from './heartbeat.ts'
-import {
-  type IdleQueries,
-  idleQueries,
-  isIdle,
-  passIdleTime,
-  setResponsive,
-  suspendProbation,
-} from './idle.ts'
+import { idleQueries, isIdle, passIdleTime, setResponsive, suspendProbation } from './idle.ts'
 import { registerState } from './inspect.ts'
 import {
   announceSnapshot,

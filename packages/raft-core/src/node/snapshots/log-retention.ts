@@ -2,7 +2,7 @@ import type { NodeOptions } from '../../options.ts'
 import type { Raft } from '../../protocol/raft.ts'
 import type { Trace } from '../../trace.ts'
 import type { LogIndex, NodeId } from '../../types.ts'
-import type { Warn } from '../../warnings.ts'
+import type { SafeWarn } from '../../warnings.ts'
 import type { WriteQueue } from '../write-queue.ts'
 
 /**
@@ -30,7 +30,7 @@ interface Dependencies {
   readonly applier: { readonly bytesApplied: number }
   readonly options: Pick<NodeOptions, 'snapshotBytes' | 'electionTicks'>
   readonly trace: Trace | null
-  readonly report: Warn
+  readonly report: SafeWarn
 }
 
 /**

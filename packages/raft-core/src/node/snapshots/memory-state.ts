@@ -6,7 +6,7 @@ import type { Storage, Stored, StoredSnapshot } from '../../contracts/storage.ts
 import type { Environment } from '../../environment.ts'
 import { assert, InvariantError, RaftError } from '../../errors.ts'
 import { bootstrapMembership, type LogIndex, ORIGIN, type SnapshotMeta } from '../../types.ts'
-import type { Warn } from '../../warnings.ts'
+import type { SafeWarn, Warn } from '../../warnings.ts'
 import { measured, prefetchFirst, untilAborted } from './snapshot-stream.ts'
 import { StateReader } from './state-reader.ts'
 import {
@@ -57,7 +57,7 @@ export class MemoryState implements StateSnapshots {
   readonly #scheduler: AdapterContext['scheduler']
   readonly #environment: Environment
   readonly #isDisposable: boolean
-  readonly #report: Warn
+  readonly #report: SafeWarn
   #isReadingState = false
   reader: StateReader | null = null
 

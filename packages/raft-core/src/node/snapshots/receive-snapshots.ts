@@ -4,7 +4,7 @@ import type { NodeOptions } from '../../options.ts'
 import type { Raft } from '../../protocol/raft.ts'
 import type { LogIndex, NodeId, SnapshotMeta } from '../../types.ts'
 import { unlessAborted } from '../../waiting.ts'
-import type { Warn } from '../../warnings.ts'
+import type { SafeWarn, Warn } from '../../warnings.ts'
 import { COUNTER, type MetricRecorder } from '../metrics/recorder.ts'
 import type { Ticker } from '../scheduling/ticker.ts'
 import type { Scheduler } from '../scheduling/scheduler.ts'
@@ -70,7 +70,7 @@ export class SnapshotReceiver {
     readonly ticker: Ticker
     /** Aborted when the node stops. */
     readonly signal: AbortSignal
-    readonly report: Warn
+    readonly report: SafeWarn
     readonly recorder: MetricRecorder
   }) {
     this.#raft = parts.raft

@@ -6,7 +6,7 @@ import type { NodeOptions } from '../../options.ts'
 import type { PeerStatus, Raft } from '../../protocol/raft.ts'
 import type { Trace } from '../../trace.ts'
 import type { NodeId, Position } from '../../types.ts'
-import { quote, type Warn } from '../../warnings.ts'
+import { quote, type SafeWarn } from '../../warnings.ts'
 import type { Lifetime } from '../scheduling/lifetime.ts'
 import { COUNTER, type MetricRecorder } from '../metrics/recorder.ts'
 import type { SnapshotProgress } from '../status.ts'
@@ -67,7 +67,7 @@ interface Dependencies {
   readonly lifetime: Pick<Lifetime, 'signal' | 'spawn'>
   readonly recorder: MetricRecorder
   readonly trace: Trace | null
-  readonly report: Warn
+  readonly report: SafeWarn
 }
 
 /**

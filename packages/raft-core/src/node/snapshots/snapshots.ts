@@ -6,7 +6,7 @@ import type { NodeOptions } from '../../options.ts'
 import type { Raft } from '../../protocol/raft.ts'
 import type { Trace } from '../../trace.ts'
 import type { LogIndex, NodeId, SnapshotMeta } from '../../types.ts'
-import type { Warn } from '../../warnings.ts'
+import type { SafeWarn } from '../../warnings.ts'
 import type { Lifetime } from '../scheduling/lifetime.ts'
 import type { MetricRecorder } from '../metrics/recorder.ts'
 import type { Waiting } from '../requests.ts'
@@ -41,7 +41,7 @@ export class Snapshots {
     readonly environment: Environment
     readonly options: NodeOptions
     readonly trace: Trace | null
-    readonly report: Warn
+    readonly report: SafeWarn
     readonly scheduler: Scheduler
     readonly ticker: Ticker
     readonly lifetime: Lifetime

@@ -9,7 +9,7 @@ import type { Storage, Stored, StoredSnapshot } from '../../contracts/storage.ts
 import type { Environment } from '../../environment.ts'
 import type { Raft } from '../../protocol/raft.ts'
 import { type LogIndex, type NodeId, ORIGIN, type SnapshotMeta } from '../../types.ts'
-import type { Warn } from '../../warnings.ts'
+import type { SafeWarn, Warn } from '../../warnings.ts'
 import type { Lifetime } from '../scheduling/lifetime.ts'
 import type { Scheduler } from '../scheduling/scheduler.ts'
 import type { StateReader } from './state-reader.ts'
@@ -54,7 +54,7 @@ export interface AdapterContext {
   readonly lifetime: Pick<Lifetime, 'signal' | 'spawn'>
   readonly scheduler: Scheduler
   readonly environment: Environment
-  readonly report: Warn
+  readonly report: SafeWarn
 }
 
 export function indexOf(snapshot: SnapshotMeta | null): LogIndex {

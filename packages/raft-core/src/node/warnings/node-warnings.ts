@@ -1,12 +1,12 @@
 import { warnOnRejection, warnThrough } from '../../callbacks.ts'
 import type { Transport } from '../../contracts/transport.ts'
-import { emitWarning, inGroup, type OnWarning, type Warn } from '../../warnings.ts'
+import { emitWarning, inGroup, type OnWarning, type SafeWarn, type Warn } from '../../warnings.ts'
 
 export interface NodeWarnings {
   /** For mistakes in the configuration. An exception from `onWarning` reaches the caller. */
   readonly warn: Warn
   /** For problems at run time. Never throws, so that a warning cannot turn one into an outage. */
-  readonly report: Warn
+  readonly report: SafeWarn
 }
 
 /**

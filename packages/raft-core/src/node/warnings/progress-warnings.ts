@@ -1,6 +1,6 @@
 import { type Environment, runAfter } from '../../environment.ts'
 import type { Raft } from '../../protocol/raft.ts'
-import { OUTAGE_MS, type Warn } from '../../warnings.ts'
+import { OUTAGE_MS, type SafeWarn } from '../../warnings.ts'
 
 const STALL_MS = 60_000
 
@@ -54,7 +54,7 @@ interface Parts {
   readonly environment: Environment
   readonly applier: { readonly isRestoring: boolean }
   readonly snapshots: { readonly isReadingState: boolean }
-  readonly report: Warn
+  readonly report: SafeWarn
   readonly isGroup: boolean
 }
 
