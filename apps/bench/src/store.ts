@@ -1,7 +1,7 @@
 /**
  * Compares the README's stack with etcd, also with gRPC in place of TCP, and with storage-file in
- * place of LevelDB. Calls to the store are made in the leader's process, while those of etcd's Go
- * client cross a socket.
+ * place of LevelDB. The store is called directly in the leader's process, whereas etcd is called
+ * over a socket, with its Go client.
  */
 import { setTimeout as sleep } from 'node:timers/promises'
 import { goClient } from './etcd/generator.ts'

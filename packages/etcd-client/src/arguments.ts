@@ -34,8 +34,8 @@ type Complete<Options, Name> = [KeysOf<Options>] extends [string extends Name ? 
   : { readonly missing: Exclude<KeysOf<Options>, Name> }
 
 /**
- * Copies a caller's own properties, and the inherited ones with these names. A spread would silently drop
- * a getter of a class.
+ * Copies all own properties of a caller's options, and also the inherited properties that have one
+ * of the given names. A spread would silently drop a getter of a class.
  */
 export function copyOptions<Options extends object, const Name extends string>(
   options: Options,

@@ -5,7 +5,10 @@ export type WarningCode =
   | 'MIRROR_STOPPED'
   | 'UNKNOWN_OPTION'
 
-/** Emits a process warning. It takes no Error, because Node rejects one from another context, as under Jest. */
+/**
+ * Emits a process warning. It takes a string, because Node rejects an Error that was created in
+ * another VM context, as happens under Jest.
+ */
 export function emitWarning(message: string, code: WarningCode): void {
   // eslint-disable-next-line no-restricted-properties -- all client warnings are emitted here
   process.emitWarning(message, 'CoracleWarning', code)

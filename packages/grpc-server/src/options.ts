@@ -214,7 +214,10 @@ export function resolveLimits(limits: Partial<GrpcLimits> = {}): GrpcLimits {
   return resolved as unknown as GrpcLimits
 }
 
-/** Includes inherited options, without which a server might not request client certificates. */
+/**
+ * Also copies inherited options. If they were dropped, a server might not request client
+ * certificates.
+ */
 export function copyServerOptions(options: GrpcServerOptions): GrpcServerOptions {
   return {
     ...copyOptions(options, OPTIONS),

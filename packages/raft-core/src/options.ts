@@ -84,8 +84,9 @@ export interface ProtocolOptions {
   readonly maxUncommittedBytes: number
   /**
    * Limits the total size of the committed entries that wait for the state machine, in bytes. Beyond it,
-   * a leader appends only urgent proposals. Those, and the commands that a follower accepts, may fill three times
-   * as much. Writes are also delayed once they are this far ahead of a snapshot that is being taken. Default 64 MiB.
+   * a leader appends only urgent proposals. The limit is three times as high for urgent proposals,
+   * and for the commands that a follower accepts. Writes are also delayed once they are this far
+   * ahead of a snapshot that is being taken. Default 64 MiB.
    */
   readonly maxUnappliedBytes?: number
   /**

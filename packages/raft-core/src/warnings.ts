@@ -27,8 +27,8 @@ interface Host {
 }
 
 /**
- * Emits a process warning, or logs to the console in a browser. It takes no Error, because Node rejects
- * one from another context, as under Jest.
+ * Emits a process warning, or logs to the console in a browser. It takes a string, because Node
+ * rejects an Error that was created in another VM context, as happens under Jest.
  *
  * @internal
  */
@@ -54,7 +54,10 @@ export function quote(value: unknown): string {
 const MAX_SIMILAR_WARNINGS = 10
 const LIMIT_PERIOD_MS = 60_000
 
-/** Passes a warning to `warn`, unless there have been too many of its kind, by default its code. */
+/**
+ * Passes a warning to `warn`, unless there have been too many of its kind. By default, warnings are
+ * of the same kind if they have the same code.
+ */
 export type WarningLimit = (warn: Warn, message: string, code: WarningCode, kind?: string) => void
 
 /** Keeps one cause from producing a warning for each of thousands of groups or calls. */

@@ -6,7 +6,10 @@ import { extendToStart, type KeyRange } from './keys.ts'
  * Keys deleted per batch. Small enough that a batch delays an append by less than one fsync would.
  */
 const STEP_KEYS = 500
-/** Batches alternate with appends, of which two may pass during one batch. A batch must delete more than they add. */
+/**
+ * Up to two appends can complete during one batch of deletions. To keep up, a batch must delete
+ * more records than those appends add.
+ */
 const KEYS_PER_APPENDED_RECORD = 4
 
 /**
@@ -19,7 +22,10 @@ export class GarbageCollector {
   #work: Promise<void> | null = null
   #resuming: Promise<void> | null = null
   #stopping = false
-  /** The number of records in the largest recent append. It halves with each later one. */
+  /**
+   * The number of records in the largest recent append. Each later append halves this value, unless
+   * that append is larger.
+   */
   #appendedRecords = 0
 
   constructor(database: Keyspace) {

@@ -19,7 +19,10 @@ const LIMITS = {
   snapshotBytes: 10 * COMMAND_BYTES,
   keepEntries: 5,
 }
-/** The limits above, and what a node retains while it writes a snapshot to a slow disk, or sends one. */
+/**
+ * Allows for the limits above, plus the entries that a node retains while it writes a snapshot to a
+ * slow disk, or sends one.
+ */
 const MAX_LOG_ENTRIES = 150
 
 interface Running {

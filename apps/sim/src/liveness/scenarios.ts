@@ -90,7 +90,7 @@ export const SCENARIOS: Readonly<Record<string, Scenario>> = {
     verify: checkReplaced,
   },
 
-  /** As when every process has a busy thread pool. An election would not help. */
+  /** This happens when every process has a busy thread pool. An election would not help. */
   'all disks are slow': {
     plan: { ...LIGHT_LOAD, roundTripMs: 20 },
     gracePeriod: 0,

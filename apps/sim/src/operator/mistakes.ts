@@ -66,7 +66,8 @@ export const MISTAKES: Readonly<Record<string, Operation>> = {
    */
   async 'restart a member with an old disk'(deployment) {
     const { world, hosts } = deployment
-    // Only a leader can detect the old copy, so none may be lost in between.
+    // Only the current leader can detect the old copy, so the leader must not change in the
+    // meantime.
     if (world.plan.loss > 0 || hosts.length !== 3) return false
     const host = world.random.pick(hosts)
     const oldCopy = deployment.createHost()

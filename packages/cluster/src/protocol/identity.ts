@@ -47,7 +47,8 @@ function everyMember({ peers, removed }: Membership): readonly Peer[] {
 /**
  * Throws if another process has this member's ID, because duplicate members could vote twice in one
  * term (§5.2). Does not throw in the original process, which is identified by its address in the
- * membership. If the other process has that address, the error's reason is `copy`.
+ * membership. If the other process runs at the address in the membership, the error's reason is
+ * `copy`.
  */
 export function throwIfCopy(self: Peer, listedAddress: string | undefined, replies: Replies): void {
   if (listedAddress === self.address) return

@@ -44,8 +44,9 @@ const TCP_KEEPALIVE_MS = 30_000
  */
 const MAX_REJECTION_MS = 4_000
 /**
- * Node.js abandons each address of a host but the last after 250 ms, which is less than some round trips.
- * The time for one address is also limited to a sixth of the timeout, because a name may list five members.
+ * The time to connect to one IP address of a host before the next is tried. Node's default of 250
+ * ms is shorter than some round trips. The time is also limited to a sixth of the connection
+ * timeout, because a name may resolve to the addresses of five members.
  */
 const ATTEMPT_MS = 1_000
 /** A gRPC message of length 0. */

@@ -2,12 +2,16 @@ import dns from 'node:dns'
 
 type Respond = (error: Error | null, found: dns.LookupAddress[]) => void
 
-/** A faster result is not cached, because the attempt that started the lookup can still use it. */
+/**
+ * The result of a lookup that takes less than this is not cached, because the connection attempt
+ * that started the lookup can still use it.
+ */
 const SLOW_MS = 250
 
 /**
- * Lets connection attempts share a lookup, which cannot be cancelled and may outlast them. A slow result
- * is kept for as long as it took, so that the next attempt can use it.
+ * Lets connection attempts share a lookup, which cannot be cancelled and may outlast them. The
+ * result of a slow lookup is cached for as long as the lookup took, so that the next attempt can
+ * use it.
  */
 export class Lookups {
   readonly #waiting = new Map<string, Respond[]>()

@@ -90,7 +90,8 @@ class RangeMirror implements Mirror {
   async start(options: MirrorOptions): Promise<void> {
     const { signal, timeoutMs, waitForReady, retry, metadata, pageSize } = options
     this.#apply(await this.#list({ signal, timeoutMs, waitForReady, retry, metadata, pageSize }))
-    // The caller may have meant a timeout only for the initial load.
+    // A timeout counts as a failure, because the caller may have meant it only for the initial
+    // load.
     const release = onAbort(signal, () =>
       signal?.reason?.name === 'TimeoutError'
         ? this.#fail(signal.reason)

@@ -113,7 +113,8 @@ export function durableKvStateMachine(
     onFault: bindContext((fault) => {
       onFault?.(fault)
       if (isFatalCorruption(fault)) {
-        // The warning also makes a member of `cluster` unready, so no callback replaces it.
+        // Warn even if there is a callback, because `cluster` relies on this warning to become
+        // unready.
         disk.warnings.fatalCorruption(fault)
         if (fault.error instanceof StorageError) onCorruption(fault.error)
       } else if (onFault === undefined) disk.warnings.fault(fault)

@@ -43,8 +43,9 @@ export interface Transport extends AsyncDisposable {
    * transport may have been started already, so the transport must not report itself. A negative result
    * may be cached.
    *
-   * A slow name lookup must not use up the time for the response, unless `isBestEffort` is set. The node
-   * sets it if no address has changed, because a copy would then receive no messages.
+   * A slow name lookup must not use up the time for the response, unless `isBestEffort` is set. The
+   * node sets that option if its configured addresses match the stored ones. An undetected copy
+   * would then receive no messages, because its peers still send them to the original.
    */
   isRunningAt?(address: string, options?: { readonly isBestEffort?: boolean }): Promise<boolean>
 

@@ -54,7 +54,10 @@ export function stepDownIfBlocked(raft: RaftState): boolean {
   return true
 }
 
-/** Whether a healthy follower receives no entries. The leader stays, if a majority still does. */
+/**
+ * Whether a healthy follower receives no entries. The leader does not step down for this while a
+ * majority still receives them.
+ */
 export function hasBlockedFollower(raft: RaftState): boolean {
   const maxSilentTicks = RECONNECT_TIMEOUTS * raft.options.electionTicks
   return raft.peers.some(

@@ -22,8 +22,9 @@ const MAX_SLOW_ROUNDS = 10
 
 /**
  * Returns the fields in which a reply describes its sender. A learner is loading until it has applied its
- * membership. Priority 0 cannot express that, because a node that is merely busy reports it too. A
- * snapshot from before the learner was added does not list it, so every node that is not a voter counts.
+ * membership. Priority 0 cannot express that, because a node that is merely busy reports it too.
+ * The rule applies to every node that is not a voter, because a new learner may have installed a
+ * snapshot whose membership does not list it yet.
  */
 export function reportedState(raft: RaftState): Pick<HeartbeatReply, 'priority' | 'standby'> {
   const isLoading =
@@ -52,8 +53,9 @@ export function mayPromote(raft: RaftState, id: NodeId): boolean {
 }
 
 /**
- * Whether the latest reply of a learner said that it is loading. An explicit promotion must first wait for a
- * later reply, because every learner reports that once, when it acknowledges its membership.
+ * Whether the latest reply of a learner said that it is loading. Every learner reports that once,
+ * when it acknowledges the entry that adds it. An explicit promotion must therefore wait for a
+ * later reply before it fails.
  */
 export function isReportedLoading(raft: RaftState, id: NodeId): boolean {
   return progressOf(raft, id)?.isLoading === true

@@ -30,7 +30,10 @@ export interface PendingEffects {
 interface Writing {
   /** Ticks since the write started. */
   ticks: number
-  /** Those ticks in which this node led, and an election could have helped (see stalled-leader.ts). */
+  /**
+   * How many of those ticks passed while this node led and an election could have helped (see
+   * stalled-leader.ts).
+   */
   replaceableTicks: number
   readonly term: Term
   readonly votedFor: NodeId | null

@@ -43,7 +43,8 @@ export function continueTransfer(raft: RaftState): void {
   const { transfer } = raft
   if (transfer === null || transfer.timeoutNowSent) return
   if (progressOf(raft, transfer.to)?.matchIndex !== raft.log.lastIndex) return
-  // The target needs a majority whose disks work, which a commit proves (see stalled-leader.ts).
+  // The target can win only if a majority of the disks work. A forced transfer therefore waits
+  // until the last entry is committed, which proves that (see stalled-leader.ts).
   if (transfer.isForced && raft.commitIndex < raft.log.lastIndex) return
   disableLease(raft)
   raft.transfer = { ...transfer, timeoutNowSent: true }

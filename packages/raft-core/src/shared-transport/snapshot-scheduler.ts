@@ -8,7 +8,9 @@ import { AbortScope } from '../waiting.ts'
 const SLICE_MS = 5_000
 /** How long a group may need to take or open its snapshot while others are waiting. */
 const MAX_PREPARATION_MS = 40_000
-/** No further snapshot is taken while this many interrupted transfers still need theirs. */
+/**
+ * No further snapshot is taken while this many interrupted transfers still hold their snapshots.
+ */
 const MAX_INTERRUPTED = 2
 
 /** Starts a transfer on the underlying transport. */

@@ -79,8 +79,9 @@ function describeExpiry(certificate: Certificate, nowMs: number): string | null 
 }
 
 /**
- * Returns the first certificate of a chain with its issuers. Unrelated or superseded CAs do not matter,
- * unless the bundle has no others, as when it is only for verifying clients.
+ * Returns the first certificate of a chain with its issuers. Unrelated or superseded CAs in the
+ * bundle are ignored. If the bundle has none of the issuers, as when it only verifies clients, its
+ * CA that expires last is included too.
  */
 function findNeeded(chain: readonly Certificate[], bundle: readonly Certificate[]): Certificate[] {
   const needed = findChain(chain, bundle)

@@ -10,7 +10,10 @@ import { type HostAddress, resolveWithSystem } from './system-resolver.ts'
 const MAX_WAIT_MS = 500
 /** A lookup that takes longer has probably waited for a name server's timeout. */
 const SLOW_MS = 2_000
-/** A slow name keeps its priority for this long after a request. It exceeds a reconnect interval. */
+/**
+ * Slow names take turns. A name keeps its turn for this long after it was last requested, which is
+ * longer than the interval between reconnects.
+ */
 const WAITING_MS = 10_000
 const MAX_NAMES = 1_024
 

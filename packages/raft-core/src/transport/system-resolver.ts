@@ -20,8 +20,9 @@ export function resolveWithSystem(name: string): Promise<readonly HostAddress[]>
   return new Promise((resolve, reject) => {
     const dns = builtinModule('node:dns') as NodeDns
     const { platform } = builtinModule('node:process') as { readonly platform: string }
-    // Like `net.connect`, skip a family that the machine lacks, because some name servers ignore those
-    // queries. That would also hide the loopback address of the family.
+    // Like `net.connect`, skip an address family that the machine lacks, because some name servers
+    // ignore those queries. Exempt `localhost`, because the hint would also hide that family's
+    // loopback address.
     const hints = platform === 'win32' || name.endsWith('localhost') ? 0 : dns.ADDRCONFIG
     dns.lookup(name, { all: true, hints }, (error, found) =>
       error ? reject(error) : resolve(found),

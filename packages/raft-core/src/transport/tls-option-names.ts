@@ -23,7 +23,8 @@ const NODE_OPTIONS = [
 export type NodeTlsOption = (typeof NODE_OPTIONS)[number]
 
 /**
- * Includes inherited options. Without `ca`, for example, Node would trust the public authorities.
+ * Also copies inherited options. If an inherited `ca` were dropped, for example, Node would trust
+ * the public authorities.
  *
  * @internal
  */

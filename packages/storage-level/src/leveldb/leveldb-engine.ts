@@ -16,9 +16,12 @@ const LEVEL_1_MIB = 10
 const REOPENING = {
   /** The growth of the manifest and `LOG` at which the database is reopened. */
   due: 1 / 2,
-  /** The growth at which that no longer waits for a quiet moment. */
+  /** The growth at which the database is reopened even if it has many recent tables. */
   overdue: 2,
-  /** The recent tables of a quiet moment. The flush before closing waits for a compaction of them all. */
+  /**
+   * Until it is overdue, reopening waits for the recent tables to total at most this size, because
+   * the flush before closing waits until all of them are compacted.
+   */
   recentTables: 2,
 }
 
@@ -139,9 +142,11 @@ export class LevelDbEngine implements Engine {
   }
 
   /**
-   * If a compaction starts while a snapshot predates its tables, it can split the versions of a key between two
-   * tables, and a later one can bring back a deleted record (google/leveldb 320). An iterator keeps its tables,
-   * so it needs its snapshot only while it is created. classic-level would hold one until the iterator closes.
+   * Releases an iterator's snapshot as soon as the iterator exists, to avoid a LevelDB bug
+   * (google/leveldb 320). If a compaction starts while a snapshot is older than the compacted
+   * tables, it can split the versions of a key between two tables. A later compaction can then
+   * bring back a deleted record. An iterator keeps its tables, so it needs its snapshot only while
+   * it is created, but classic-level would hold the snapshot until the iterator closes.
    */
   #withoutSnapshot<Result>(create: (snapshot: ReturnType<LevelDb['snapshot']>) => Result): Result {
     const snapshot = Object.assign(this.#database.snapshot(), { ref() {}, unref() {} })
@@ -153,7 +158,7 @@ export class LevelDbEngine implements Engine {
     }
   }
 
-  /** Keeps a write or a flush from overtaking a `get`, for the same reason. */
+  /** Delays a write or a flush until the pending `get` calls complete, to avoid the same bug. */
   #afterGets(work: () => Promise<void>): Promise<void> {
     return this.#gets.size === 0 ? work() : Promise.allSettled(this.#gets).then(work)
   }

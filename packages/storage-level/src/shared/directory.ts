@@ -353,7 +353,7 @@ function isDeleted({ state }: Group): boolean {
   return state === 'deleted' || state === 'unused'
 }
 
-/** Returns the deleted groups as lists of neighbours, each of which has one key range. */
+/** Splits the deleted groups into runs of consecutive numbers. Each run covers one key range. */
 function runsOfDeleted(groups: readonly Group[]): readonly Group[][] {
   const runs: Group[][] = []
   for (const group of groups.filter(isDeleted)) {

@@ -7,7 +7,7 @@ export const OVERLOAD_COMMAND_MS = 5
 const REQUEST_TIMEOUT_MS = 7_000
 const OVERLOAD_MS = 60_000
 const RETRY_MS = 1_000
-/** The share of the state machine's rate that must reach the writers. */
+/** The minimum throughput under overload, as a share of the throughput with 64 writers. */
 const MIN_SUCCESS_SHARE = 1 / 2
 
 let commandMs = 0
@@ -31,7 +31,10 @@ export function withDelay<Machine extends KvStateMachine>(machine: Machine): Mac
   return machine
 }
 
-/** Runs ten times the writers that can be served within the request timeout, and describes the result. */
+/**
+ * Runs ten times as many writers as can be served within the request timeout, and describes the
+ * result.
+ */
 export async function overload(kv: RunningKvStore): Promise<string> {
   const usual = await measureWrites(kv, 64, REQUEST_TIMEOUT_MS)
   const writers = (10 * REQUEST_TIMEOUT_MS) / OVERLOAD_COMMAND_MS

@@ -6,7 +6,9 @@
 import { setImmediate } from 'node:timers/promises'
 
 const [INTEGER, SEQUENCE, UTC_TIME, GENERALIZED_TIME] = [0x02, 0x30, 0x17, 0x18]
-/** Added to the number of bytes in a long length. */
+/**
+ * In DER's long form, the first byte of a length is this flag plus the number of bytes that follow.
+ */
 const LONG_FORM = 0x80
 export const INDEFINITE_LENGTH: number = LONG_FORM
 const ENTRIES_PER_TURN = 5_000
@@ -20,7 +22,10 @@ interface Element {
   readonly encoded: Uint8Array
 }
 
-/** Passes each serial number to `add`, and returns the list without its entries. Rejects if they are invalid. */
+/**
+ * Passes each serial number to `add`, and returns the list without its entries. Rejects if the
+ * entries are invalid.
+ */
 export async function extractEntries(
   der: Uint8Array,
   add: (serial: Uint8Array) => void,
@@ -31,7 +36,7 @@ export async function extractEntries(
   if (der[list?.encoded.length ?? 0] === SEQUENCE) throw new RangeError('another list follows it')
   const [signed, ...signature] = elementsOf(list)
   const fields = [...elementsOf(signed)]
-  // The entries follow the date of this update, or of the next one.
+  // The entries follow `nextUpdate`, or `thisUpdate` if the list has no `nextUpdate`.
   const at = fields.findLastIndex(({ tag }) => tag === UTC_TIME || tag === GENERALIZED_TIME) + 1
   if (at === 0 || fields[at]?.tag !== SEQUENCE) return der
   let count = 0

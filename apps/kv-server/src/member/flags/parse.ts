@@ -97,7 +97,9 @@ type Variables = Readonly<Record<string, string | undefined>>
  */
 interface GivenValue {
   readonly text: string
-  /** Replaces `text` if it could not be split correctly. */
+  /**
+   * The items of a list. Used instead of `text`, which cannot be split if an item contains a comma.
+   */
   readonly items?: readonly string[]
   readonly by: string
 }

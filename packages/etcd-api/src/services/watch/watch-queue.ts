@@ -11,7 +11,10 @@ import { unexpected } from '../../protocol/errors.ts'
 
 /** Estimated memory overhead per queued message. */
 const MESSAGE_BYTES = 256
-/** Each smaller message can keep a block of Node's buffer pool alive, so it is copied if the client is behind. */
+/**
+ * A message below this size can keep a whole block of Node's buffer pool alive. If the client is
+ * behind, such a message is therefore copied into its own buffer.
+ */
 const MAX_POOLED_BYTES = 4 << 10
 const BEHIND_SHARE = 1 / 32
 

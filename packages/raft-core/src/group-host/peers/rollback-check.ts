@@ -42,7 +42,9 @@ interface ProcessRecord {
   readonly restoredWith?: readonly NodeId[] | undefined
 }
 
-/** The evidence against a directory that is in use elsewhere. Stored, so it must not change. */
+/**
+ * The evidence that is recorded for a copy of a running host. It is stored, so it must not change.
+ */
 export const IS_COPY = 'its original was found running at another address'
 
 const MAX_RUNS = 64
@@ -164,7 +166,8 @@ export class RollbackCheck {
       const isAbandoned = this.#isAbandoned(ours)
       if (this.isOldCopy || !this.isSettled(peer)) this.#accepted.set(peer, ours)
       else if (!isAbandoned || !isFromCopy) {
-        // An abandoned count passes the check, so that an old copy accepts this process as a witness.
+        // Report a count of an abandoned timeline as checked, so that a peer that runs on an old
+        // copy accepts this process as a witness.
         if (isAbandoned) this.#checked.set(peer, ours[0])
         if (mayBeOldCopy) return false
         this.noteRollback(`${JSON.stringify(peer)} has seen writes that it lacks`)
@@ -189,7 +192,10 @@ export class RollbackCheck {
     this.isChanged = true
   }
 
-  /** An unknown timeline is not abandoned: it may be a later one, which this directory has lost. */
+  /**
+   * Whether the count belongs to a timeline that a restore has abandoned. An unknown timeline does
+   * not qualify, because it may be a later one, which this directory has lost.
+   */
   #isAbandoned([run]: WriteCount): boolean {
     if (!this.#hasTimeline) return this.#accepted.size > 0
     const timeline = run % TIMELINES

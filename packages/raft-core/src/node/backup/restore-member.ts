@@ -79,7 +79,7 @@ export async function restoreMember(
             'nothing was restored: pass the current time. If you did, the backup is corrupt, or comes ' +
             'from a restore with a later time, which restoredAt must exceed',
         )
-      // Loading creates the storage, so it follows the checks of the backup (see `restoreNode`).
+      // Check the backup first, because loading the storage creates it (see `restoreNode`).
       await checkEmpty(storage)
       warnIfUnlikely(restoredAt, environment)
       const position = { term, index: last.index }

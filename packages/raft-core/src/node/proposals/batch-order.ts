@@ -31,7 +31,10 @@ export class BatchSequence {
   /** The last batch of which all commands were appended. */
   #lastComplete = 0
 
-  /** Returns whether the batch may be appended now. No later attempt of it is admitted. */
+  /**
+   * Returns whether the batch may be appended now. Any later attempt to send the same batch is
+   * rejected.
+   */
   admit({ id, order }: Propose): boolean {
     if (id <= this.#lastConsidered) return false
     this.#lastConsidered = id

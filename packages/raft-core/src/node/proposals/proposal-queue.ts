@@ -63,8 +63,9 @@ export class ProposalQueue<Result> {
   }
 
   /**
-   * Removes and returns the proposals that are urgent or begin within `maxBytes` and `maxCount`. The
-   * caller must `restore` any that it does not forward or append.
+   * Removes and returns all urgent proposals, and the proposals at the front of the queue until
+   * `maxBytes` or `maxCount` is reached. The last of those may exceed `maxBytes`. The caller must
+   * `restore` any that it does not forward or append.
    */
   take(maxBytes: number, maxCount: number = Infinity): readonly Proposal<Result>[] {
     let taken = this.#proposals

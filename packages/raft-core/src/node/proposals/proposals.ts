@@ -175,7 +175,10 @@ export class Proposals<Result> {
     this.#isPaused = false
   }
 
-  /** Resumes before the next tick. Otherwise, a follower whose ticks come earlier could always refill the leader's log. */
+  /**
+   * Resumes sending without waiting for the next tick, if the queue is small. Otherwise, a follower
+   * whose ticks come earlier could always take the free capacity in the leader's log first.
+   */
   retryIfSmall(): void {
     if (this.#queue.bytes <= MAX_URGENT_BYTES) this.retry()
   }

@@ -18,7 +18,10 @@ const SAMPLES_PER_LIMIT = 64
  * therefore samples the running total at intervals.
  */
 export class AppliedSizes {
-  /** The index at which tracking begins. Earlier entries count with the average size of the later ones. */
+  /**
+   * The index at which tracking begins. Earlier entries are assumed to have the average size of the
+   * later ones.
+   */
   readonly start: LogIndex
   readonly #samples: Sample[]
 

@@ -131,8 +131,9 @@ export class SnapshotSender {
   }
 
   /**
-   * True if a transfer would start as soon as there is a snapshot with data. Taking one is expensive,
-   * so the follower must have responded since the request: it may have fallen behind because it is down.
+   * True if a transfer would start as soon as there is a snapshot with data. Taking a snapshot is
+   * expensive, and a follower may have fallen behind because it is down. The follower must
+   * therefore have responded since the transfer was requested.
    */
   get isWaiting(): boolean {
     if (this.#requested.size === 0) return false

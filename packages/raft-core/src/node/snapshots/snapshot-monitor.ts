@@ -4,7 +4,10 @@ import type { StateReader } from './state-reader.ts'
 
 /** A snapshot is reported if the state machine produces no data for this many election timeouts. */
 const STALL_TIMEOUTS = 30
-/** Limits how far the patience with a stalled snapshot grows: to about an hour, by default. */
+/**
+ * Limits how often the timeout for a stalled snapshot doubles. By default, it reaches about an
+ * hour.
+ */
 const MAX_DOUBLINGS = 7
 
 type Options = Pick<NodeOptions, 'electionTicks' | 'tickMs'>

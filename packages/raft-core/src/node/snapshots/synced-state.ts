@@ -92,7 +92,7 @@ class SyncedState implements StateSnapshots {
   readonly #parts: Dependencies
   /** The snapshot in the storage. A node discards any snapshot at startup. */
   #stored: SnapshotMeta | null = null
-  /** Whether that snapshot is this node's own, so that a sync point covers it. */
+  /** Whether this node took the stored snapshot itself, in which case a sync point covers it. */
   #isOwn = false
   /** Whether reading that snapshot has failed. It must still be discarded. */
   #isLost = false

@@ -41,8 +41,9 @@ export function addressKnownToPeers(stored: Stored, id: NodeId): string | undefi
 
 /**
  * Rejects with `WRONG_STORAGE` if the member runs at its stored address. The rejection is stored only if the
- * options name other addresses. Otherwise, the other process may be a predecessor that is still closing,
- * and a copy would receive no messages anyway.
+ * options name other addresses. If they do not, the other process may be this member's previous
+ * process, which is still closing. Even if this data is a copy, it would receive no messages,
+ * because its peers still send them to the stored address.
  */
 export async function checkNotCopy(
   stored: Stored,
@@ -60,7 +61,10 @@ export async function checkNotCopy(
   throw new RaftError('WRONG_STORAGE', message, { reason: 'copy', runningAt })
 }
 
-/** Calls the transport's method of this name. A call that hangs must not keep a real member from starting. */
+/**
+ * Calls `transport.isRunningAt` with a timeout, so that a call that hangs cannot keep a real member
+ * from starting.
+ */
 export async function isRunningAt(
   address: string,
   probe: Probe,
@@ -92,7 +96,10 @@ export async function isRunningAt(
   return false
 }
 
-/** The error for a start that may succeed later, because nothing was stored. */
+/**
+ * The error for a start that has found a duplicate but stored no rejection, so a later start may
+ * succeed.
+ */
 export function duplicateError(id: NodeId, runningAt: string): RaftError {
   const message =
     `${describeDuplicate(id, runningAt)}, so this process was not started. Either its previous process has ` +
@@ -105,7 +112,10 @@ function describeDuplicate(id: NodeId, address: string): string {
   return `a member with the id ${quote(id)} and the same cluster name is already running at ${quote(address)}`
 }
 
-/** Whether the options agree with the stored addresses. One new address may lead to another copy. */
+/**
+ * Whether the options agree with the stored addresses. Even a single new address matters, because
+ * another copy may be listening there.
+ */
 function hasSameAddresses(
   { id, address = '', configured }: Configuration,
   peers: readonly Peer[],
@@ -119,9 +129,11 @@ function hasSameAddresses(
 }
 
 /**
- * Whether the options have a new address for this node. Unless they confirm its stored one, new addresses for
- * all the other listed members count too. Fewer prove nothing, because a program keeps its initial list after a
- * member has moved.
+ * Whether the options place this node at another address than the stored one. The `address` option
+ * decides if it is set. Otherwise, the result is false if the configured members include this node
+ * at its stored address, and true if they give a new address for every other member that they list.
+ * New addresses for only some members prove nothing, because a program keeps its initial list after
+ * a member has moved.
  */
 function namesOtherAddresses(
   { id, address, configured }: Configuration,

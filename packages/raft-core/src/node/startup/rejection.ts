@@ -15,7 +15,10 @@ import { INCOMPLETE_COPY } from './owner.ts'
 const REJECTED = 2 ** 52
 /** Set if the cause is a lost log, and clear for a copy. */
 const HAS_LOST_LOG = 2 ** 51
-/** Selects the second of two tokens, so that an override that is already set never matches. */
+/**
+ * Changes the token of a rejection. Set if the usual token equals the `clearRejection` that the
+ * node was started with, which would otherwise override the new rejection.
+ */
 const ALTERNATE = 2 ** 50
 
 /** @internal */
@@ -140,7 +143,10 @@ export class RejectionRecord {
     return this.#tokenOf(hardState) === this.#override
   }
 
-  /** Includes the node id, because the members often share their configuration. */
+  /**
+   * The token depends on the node id, so that a `clearRejection` in a configuration that the
+   * members share applies to only one of them.
+   */
   #tokenOf({ term, commitIndex }: HardState): string {
     const checksum = crc32(new TextEncoder().encode(`${this.#id} ${term} ${commitIndex}`))
     // The prefix keeps configuration files from reading the token as a number.
@@ -172,7 +178,8 @@ export function withoutRejection(stored: Stored): Stored {
 }
 
 /**
- * Returns the cause if the error reports a rejection. Its message then already has the next step.
+ * Returns the cause if the error reports a rejection. The message of such an error already says
+ * what to do next.
  *
  * @internal
  */
