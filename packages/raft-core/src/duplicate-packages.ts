@@ -1,8 +1,8 @@
 /**
- * Makes `instanceof` work for the classes of a duplicate package. A program can load a package more
- * than once, through different libraries, bundles or module formats.
+ * Makes `instanceof` work across the instances of a package. A program can load a package more than
+ * once, through different libraries, bundles or module formats.
  *
- * Instances are branded with a global symbol, so `name` must never change. A subclass inherits the
+ * Objects are branded with a global symbol, so `name` must never change. A subclass inherits the
  * brand, but matches only its own instances unless it also calls this function.
  *
  * @internal

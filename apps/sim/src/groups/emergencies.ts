@@ -30,7 +30,7 @@ export async function operateConcurrently(world: World): Promise<void> {
   })
   const operators = new Operators(deployment)
   const histories = ['a', 'b', 'c'].map(
-    (name) => new NameHistory(world, name, { mayDuplicate: hasFaults }),
+    (name) => new NameHistory(world, name, { mayConflict: hasFaults }),
   )
   const run = { deployment, operators, histories }
   for (const host of deployment.hosts)
@@ -212,7 +212,8 @@ function findProblem(hosts: readonly Host[], host: Host, name: string): string |
   if (replica === undefined) return `${name} does not run on ${id}`
   const cluster = replica.lineage()?.cluster
   const all = hosts.flatMap((each) => each.replicas.get(name) ?? [])
-  // A duplicate that never had a leader waits for members of the other group, or for an operator.
+  // A second group of the same name that never had a leader waits for members of the other group,
+  // or for an operator.
   if (cluster === undefined && all.some((each) => each.lineage() !== undefined)) return null
   const own = replica.node.status()
   const leader = all

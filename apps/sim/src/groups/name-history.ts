@@ -27,7 +27,7 @@ interface Deletion {
 export class NameHistory {
   readonly name: string
   readonly #world: World
-  readonly #mayDuplicate: boolean
+  readonly #mayConflict: boolean
   readonly #deletions: Deletion[] = []
   #acknowledged: Acknowledgement[] = []
   /** When the first replica of each cluster was created. */
@@ -35,10 +35,10 @@ export class NameHistory {
   /** The groups whose deletion has resolved. */
   #deleted: (Lineage & { readonly atMs: number })[] = []
 
-  constructor(world: World, name: string, { mayDuplicate }: { readonly mayDuplicate: boolean }) {
+  constructor(world: World, name: string, { mayConflict }: { readonly mayConflict: boolean }) {
     this.#world = world
     this.name = name
-    this.#mayDuplicate = mayDuplicate
+    this.#mayConflict = mayConflict
   }
 
   noteReplica(cluster: ClusterId, createdAtMs: number): void {
@@ -54,7 +54,7 @@ export class NameHistory {
       .slice(first < 0 ? Infinity : first)
       .find((each) => !isSame(each, lineage) && each.atMs < startMs)
     const isRelated = successor?.cluster === lineage.cluster
-    if (successor !== undefined && (isRelated || !this.#mayDuplicate))
+    if (successor !== undefined && (isRelated || !this.#mayConflict))
       world.violated('one group per name', `two groups named ${this.name} accept writes`)
     this.#acknowledged.push({ ...lineage, write, atMs: world.clock.now })
   }

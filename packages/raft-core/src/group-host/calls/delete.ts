@@ -111,7 +111,7 @@ function findTarget(
 ): View | undefined {
   const live = findGroup(poll, self, identity)
   if (live !== undefined) {
-    if (identity === undefined) checkNoDuplicate(poll, self, live)
+    if (identity === undefined) checkNoConflictingGroup(poll, self, live)
     return live
   }
   if (identity !== undefined) {
@@ -129,8 +129,11 @@ function findTarget(
   )
 }
 
-/** The call may be a retry for the group that this process has deleted last, and must spare its duplicate. */
-function checkNoDuplicate(poll: Poll, self: NodeId, group: View): void {
+/**
+ * The call may be a retry for the group that this process deleted last. It must then not delete
+ * another group that had the same name at the same time.
+ */
+function checkNoConflictingGroup(poll: Poll, self: NodeId, group: View): void {
   const own = poll.get(self)
   const deleted = own?.state === 'live' || own?.left ? undefined : own?.deleted.at(-1)
   if (deleted === undefined || isSameGroup(group, deleted)) return
