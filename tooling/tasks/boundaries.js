@@ -1,6 +1,6 @@
 /**
  * Enforces import boundaries between packages and directories, raft-core's public API, and the rules
- * for duplicate packages.
+ * for multiple package instances.
  */
 import { existsSync, readdirSync } from 'node:fs'
 import { basename } from 'node:path'

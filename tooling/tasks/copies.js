@@ -1,6 +1,6 @@
 /**
  * Finds code that can fail if a program loads two copies of a library: tests of a class's identity,
- * and module state. See apps/docs/design/tooling.md#duplicate-package-instances.
+ * and module state. See apps/docs/design/tooling.md#package-instances.
  */
 import { readdirSync, readFileSync } from 'node:fs'
 import { join } from 'node:path'

@@ -4,7 +4,7 @@
  * Clients match on the messages, so they are part of the protocol.
  */
 import { Code } from './code.ts'
-import { recognizeCopies } from './duplicate-packages.ts'
+import { recognizeCopies } from './package-instances.ts'
 
 /** An error with a gRPC status code and an etcd error message. */
 export class EtcdError extends Error {

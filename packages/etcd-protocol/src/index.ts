@@ -12,7 +12,7 @@ export {
 } from './backup-status.ts'
 export { UNKNOWN_CLUSTER_ID } from './cluster-id.ts'
 export { Code } from './code.ts'
-export { recognizeCopies } from './duplicate-packages.ts'
+export { recognizeCopies } from './package-instances.ts'
 export { type Freeze, freezeId, freezeOf } from './freeze.ts'
 export { FILES, MESSAGES, METHODS } from './generated/tables.ts'
 export type { Init } from './init.ts'

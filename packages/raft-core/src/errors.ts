@@ -1,4 +1,4 @@
-import { recognizeCopies } from './duplicate-packages.ts'
+import { recognizeCopies } from './package-instances.ts'
 import type { NodeId } from './types.ts'
 
 /**

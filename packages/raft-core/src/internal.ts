@@ -13,7 +13,7 @@ export { AbortScope, nextTurn, onAbort, sleep, unlessAborted } from './waiting.t
 // Running or imitating a node
 export type { UnloadContext } from './contracts/group-context.ts'
 export { ApplyMonitor, noteRestored } from './contracts/state-machine-mistakes.ts'
-export { recognizeCopies } from './duplicate-packages.ts'
+export { recognizeCopies } from './package-instances.ts'
 export { checkResults, withEntries } from './node/applier.ts'
 export { checkStateMachine, checkWaiting, warnUnknownCallOptions } from './node/arguments.ts'
 export { awaitReplay } from './node/await-replay.ts'

@@ -102,8 +102,8 @@ test('deprecated APIs are declared in deprecated.ts, unless they are properties,
   expect(misplaced).toEqual([])
 })
 
-test('duplicate-packages.ts is identical in etcd-protocol and raft-core', () => {
-  const file = 'src/duplicate-packages.ts'
+test('package-instances.ts is identical in etcd-protocol and raft-core', () => {
+  const file = 'src/package-instances.ts'
   expect(textOf('packages/etcd-protocol', file)).toBe(textOf('packages/raft-core', file))
 })
 

@@ -3,7 +3,7 @@
  * Node.js and browsers.
  */
 import { checkBytes, checkString } from '../checks.ts'
-import { recognizeCopies } from '../duplicate-packages.ts'
+import { recognizeCopies } from '../package-instances.ts'
 
 /**
  * Thrown when decoder input is truncated, corrupted or has an unknown version. Decoders throw no

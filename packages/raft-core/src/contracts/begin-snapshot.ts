@@ -1,5 +1,5 @@
 import { isBytes, wrongType } from '../checks.ts'
-import { recognizeCopies } from '../duplicate-packages.ts'
+import { recognizeCopies } from '../package-instances.ts'
 import type { StateMachine } from './state-machine.ts'
 
 /** `snapshot` returned the wrong type. Unlike a failed read, this is never temporary. */

@@ -1,4 +1,4 @@
-import { recognizeCopies } from '../duplicate-packages.ts'
+import { recognizeCopies } from '../package-instances.ts'
 
 /**
  * Storage error codes and their recovery actions.
