@@ -241,7 +241,15 @@ describe('CheckedRaft', () => {
     const inputs = methodsOf(Raft)
     expect(inputs).toContain('step')
     // These methods do not modify state.
-    const outputs = ['constructor', 'committedEntries', 'termAt', 'hasCaughtUp', 'awaitsFetch']
+    const outputs = [
+      'constructor',
+      'committedEntries',
+      'termAt',
+      'hasCaughtUp',
+      'hasVotedWithoutLog',
+      'isReportedLoading',
+      'awaitsFetch',
+    ]
     expect(methodsOf(CheckedRaft)).toEqual(
       inputs.filter((name) => name === 'constructor' || !outputs.includes(name)),
     )

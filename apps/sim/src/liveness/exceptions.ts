@@ -30,7 +30,7 @@ const EXCEPTIONS: Readonly<Record<string, Exception>> = {
   'stalling disk of a group host': ({ fault }, _, { product }) =>
     fault === 'stalling disk' && product === 'group',
 
-  // A member that stores nothing still exchanges heartbeats. As a follower, it keeps a leader in office that cannot
+  // A member that stores nothing still exchanges heartbeats. As a follower, it indefinitely keeps a leader in office that cannot
   // reach the rest of the majority. As a leader, it assumes for ten election timeouts that the unreachable voter is down.
   'broken link beside a member that only responds': ({ fault }, all) =>
     fault === 'broken link' && all.some((other) => other.fault === 'hung disk' || other.isFull),

@@ -16,22 +16,29 @@ export const FAULTS: Readonly<Record<FaultName, LastingFault>> = {
   'sends nothing': { effect: 'failed', inject: (at, host) => at.cut(host, 'outgoing') },
   'hung disk': {
     effect: 'failed',
-    inject: ({ faultsEnded }, { disk }) => void (disk.beforeWrite = () => faultsEnded),
+    inject({ faultsEnded }, { disk }) {
+      disk.beforeWrite = () => faultsEnded
+    },
   },
   'slow disk': slowDisk(0.3),
   'stalling disk': slowDisk(1.3),
   'slow state machine': {
     effect: 'degraded',
-    inject: ({ world }, host) =>
-      void (host.beforeApply = (count) => world.sleepTimeouts(count / 5)),
+    inject({ world }, host) {
+      host.beforeApply = (count) => world.sleepTimeouts(count / 5)
+    },
   },
   'hung state machine': {
     effect: 'degraded',
-    inject: ({ faultsEnded }, host) => void (host.beforeApply = () => faultsEnded),
+    inject({ faultsEnded }, host) {
+      host.beforeApply = () => faultsEnded
+    },
   },
   'long snapshots': {
     effect: 'degraded',
-    inject: ({ world }, host) => void (host.beforeSnapshot = () => world.sleepTimeouts(30)),
+    inject({ world }, host) {
+      host.beforeSnapshot = () => world.sleepTimeouts(30)
+    },
   },
   pauses: repeated((host) => host.pause(1.5 * ELECTION_MS)),
   'crash loop': repeated(async (host) => {
@@ -51,7 +58,9 @@ export const FAULTS: Readonly<Record<FaultName, LastingFault>> = {
 function slowDisk(timeouts: number): LastingFault {
   return {
     effect: 'degraded',
-    inject: ({ world }, { disk }) => void (disk.beforeWrite = () => world.sleepTimeouts(timeouts)),
+    inject({ world }, { disk }) {
+      disk.beforeWrite = () => world.sleepTimeouts(timeouts)
+    },
   }
 }
 

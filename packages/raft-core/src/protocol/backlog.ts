@@ -62,6 +62,9 @@ export function exceedsSize(raft: RaftState, factor: number): boolean {
  * admitted just too late to succeed.
  */
 export function neededTicks(raft: RaftState): number {
-  const roundMs = Math.min(raft.backlog.lastRoundMs, targetMs(raft))
-  return Math.floor((DELAY_MARGIN * roundMs) / raft.options.tickMs)
+  const { backlog, commitIndex, appliedIndex, options } = raft
+  const roundMs = Math.min(backlog.lastRoundMs, targetMs(raft))
+  // The leader does not limit a follower's backlog, which the follower's own proposals must wait for.
+  const lag = raft.role === 'leader' ? 0 : (commitIndex - appliedIndex) / entryLimit(raft)
+  return Math.floor((DELAY_MARGIN * Math.max(roundMs, lag * targetMs(raft))) / options.tickMs)
 }

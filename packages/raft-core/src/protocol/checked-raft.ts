@@ -81,6 +81,10 @@ export class CheckedRaft extends Raft {
     this.#checked(super.peerUp(id))
   }
 
+  override admit(count: number, ownEntries?: number): ReturnType<Raft['admit']> {
+    return this.#checked(super.admit(count, ownEntries))
+  }
+
   override propose(...args: Parameters<Raft['propose']>): ProposeOutcome {
     return this.#checked(super.propose(...args))
   }

@@ -21,7 +21,9 @@ export function noteAppend(raft: RaftState, { term, entries }: AppendEntries): v
   const isLoading = raft.appliedIndex < raft.log.compacted.index
   backlog.isRestored = isLoading || (backlog.isRestored && exceedsSize(raft, 1))
   if (!isFull(raft)) return
+  // This makes the node report a backlog (see `isBacklogged`).
   backlog.ticksSinceLimit = 0
+  // Remember the leader's latest entry that is not a command. A new leader may have replaced the previous one.
   const { index = 0 } = entries.findLast(({ type }) => type !== 'command') ?? {}
   if (term > backlog.required.term || index > backlog.required.index)
     backlog.required = { term, index }

@@ -1,22 +1,29 @@
+/** Decides when a node avoids leadership, because its state machine or its disk is behind. */
 import type { HeartbeatReply } from '../messages.ts'
 import { DEFAULT_PRIORITY } from '../options.ts'
-import { entryLimit, targetMs } from './apply-pace.ts'
+import { entryLimit } from './apply-pace.ts'
 import { isFull } from './full-follower.ts'
-import { electionMs, isDiskStalled, ownPriority, type RaftState } from './state.ts'
+import { isDiskStalled, ownPriority, type RaftState } from './state.ts'
 
 /**
- * How far the state machine may lag before the node avoids leadership, in election timeouts. The limit is
- * higher than for a disk write, because one command or snapshot can take long.
+ * How long the state machine may make no progress before it counts as stalled, in election timeouts. The limit
+ * is higher than for a disk write, because one command or snapshot can take long.
  */
 export const APPLY_STALL_TIMEOUTS = 5
 
-/** Whether the state machine has made no progress for this many election timeouts, or needs as long to catch up. */
-export function isApplyBehind(raft: RaftState, timeouts: number = APPLY_STALL_TIMEOUTS): boolean {
-  const catchUpMs = ((raft.commitIndex - raft.appliedIndex) / entryLimit(raft)) * targetMs(raft)
-  return (
-    raft.unappliedTicks >= timeouts * raft.options.electionTicks ||
-    catchUpMs >= timeouts * electionMs(raft)
-  )
+/** Whether the state machine is as far behind as that of an overloaded leader, or has paused. */
+export function isApplySlow(raft: RaftState): boolean {
+  const isPaused = raft.unappliedTicks >= raft.options.electionTicks
+  return isPaused || raft.commitIndex - raft.appliedIndex >= entryLimit(raft) / 2
+}
+
+/** Whether the state machine hangs, or is so far behind that the node could admit no commands for a while. */
+export function isApplyStalled(raft: RaftState): boolean {
+  return isApplyHung(raft) || raft.commitIndex - raft.appliedIndex > 2 * entryLimit(raft)
+}
+
+export function isApplyHung({ unappliedTicks, options }: RaftState): boolean {
+  return unappliedTicks >= APPLY_STALL_TIMEOUTS * options.electionTicks
 }
 
 /**
@@ -27,7 +34,7 @@ export function isApplyBehind(raft: RaftState, timeouts: number = APPLY_STALL_TI
  */
 export function reportedPriority(raft: RaftState): Pick<HeartbeatReply, 'priority' | 'standby'> {
   const lag = raft.commitIndex - raft.appliedIndex
-  const isBehind = lag > raft.options.maxPromotionLag || isApplyBehind(raft, 1) || isFull(raft)
+  const isBehind = lag > raft.options.maxPromotionLag || isApplySlow(raft) || isFull(raft)
   const isLoading = raft.appliedIndex < raft.log.compacted.index
   const isDiskSlow = isDiskStalled(raft) || raft.slowWrites > 0
   if (isBehind || isLoading || isDiskSlow) return { priority: 0 }

@@ -1,6 +1,6 @@
 import type { PreVote, RequestVote } from '../messages.ts'
 import type { NodeId } from '../types.ts'
-import { isApplyBehind } from './health.ts'
+import { isApplyStalled } from './health.ts'
 import { isLeaseGranted } from './lease.ts'
 import { isVoter } from './quorum.ts'
 import {
@@ -57,7 +57,7 @@ export function resendPreVote(raft: RaftState, peer: NodeId): void {
 }
 
 function campaignByRank(raft: RaftState): void {
-  if (!mayCampaign(raft) || isDiskStalled(raft) || isApplyBehind(raft)) return
+  if (!mayCampaign(raft) || isDiskStalled(raft) || isApplyStalled(raft)) return
   raft.leaderDown = { term: raft.term, ticksLeft: raft.options.electionTicks }
   campaign(raft)
 }

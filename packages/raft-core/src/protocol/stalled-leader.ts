@@ -1,5 +1,5 @@
 import { isRecentlyActive } from './check-quorum.ts'
-import { APPLY_STALL_TIMEOUTS, isApplyBehind } from './health.ts'
+import { APPLY_STALL_TIMEOUTS, isApplyHung, isApplySlow } from './health.ts'
 import { broadcastHeartbeat } from './heartbeat.ts'
 import { isFollowing, type Progress } from './progress.ts'
 import { isOnlyVoter, quorumValue } from './quorum.ts'
@@ -161,7 +161,7 @@ export function tickApply(raft: RaftState): void {
 }
 
 /**
- * Transfers leadership if the leader's state machine is stalled, but only to a voter that has had
+ * Transfers leadership if the leader's state machine hangs or holds back commands, but only to a voter that has had
  * the same entries for the entire stall limit without reporting a stall of its own. If a command is
  * slow on every member, there is no such voter, and an election would not help.
  *
@@ -176,10 +176,11 @@ export function tickStalledApply(raft: RaftState): void {
     peer.aheadTicks =
       hasEntries && peer.isHealthy && isFollowing(peer, raft.options) ? peer.aheadTicks + 1 : 0
   }
-  // Admission control keeps the backlog of a slow leader too short to count as a stall.
-  const isSlow = isApplyBehind(raft, isBacklogged(raft) ? 1 : APPLY_STALL_TIMEOUTS)
-  if (!isSlow || raft.transfer !== null) return
-  const limit = APPLY_STALL_TIMEOUTS * raft.options.electionTicks
+  const isHung = isApplyHung(raft)
+  if (!(isHung || (isBacklogged(raft) && isApplySlow(raft))) || raft.transfer !== null) return
+  // Leading may itself be what slows a member down, so each recent transfer doubles the wait.
+  const transfers = [...raft.takeOvers.values()].reduce((sum, { count }) => sum + count, 0)
+  const limit = APPLY_STALL_TIMEOUTS * raft.options.electionTicks * (isHung ? 1 : 2 ** transfers)
   const successor = rankSuccessors(raft).find((peer) => peer.aheadTicks >= limit)
   if (successor === undefined) return
   raft.trace?.({ type: 'leader-stalled', node: raft.id, term: raft.term, why: 'state-machine' })

@@ -9,7 +9,7 @@ import { checkInitialMember } from './bootstrap.ts'
 import { answerProbe, isForeign, learnClusterId, rejectForeign } from './cluster-id.ts'
 import { adoptCommitIndex } from './commit.ts'
 import { ignore } from './effects.ts'
-import { isApplyBehind } from './health.ts'
+import { isApplyStalled } from './health.ts'
 import { handleHeartbeat, handleHeartbeatReply } from './heartbeat.ts'
 import { bindToLeader, hasOtherInitialVoters, rejectOtherInitialVoters } from './initial-voters.ts'
 import { campaignEarly, handleRankedPreVote } from './leader-down.ts'
@@ -178,6 +178,6 @@ function handleTimeoutNow(raft: RaftState, message: ProtocolMessage): void {
   if (raft.role !== 'follower') return ignore(raft, message, 'only a follower takes over')
   if (!mayCampaign(raft)) return ignore(raft, message, 'only a voter takes over')
   if (isDiskStalled(raft)) return ignore(raft, message, 'the disk is stalled')
-  if (isApplyBehind(raft)) return ignore(raft, message, 'the state machine is stalled')
+  if (isApplyStalled(raft)) return ignore(raft, message, 'the state machine is stalled')
   requestVotes(raft, { transfer: true })
 }

@@ -3,7 +3,7 @@ import { stepDownIfBlocked } from './blocked-replication.ts'
 import { tickBootstrap } from './bootstrap.ts'
 import { tickCatchUp } from './catch-up.ts'
 import { hasActiveQuorum } from './check-quorum.ts'
-import { isApplyBehind } from './health.ts'
+import { isApplyStalled } from './health.ts'
 import { tickPeer } from './heartbeat.ts'
 import { tickLeaderDown } from './leader-down.ts'
 import { isLeaseGranted, startLeaseRound } from './lease.ts'
@@ -38,7 +38,7 @@ export function tick(raft: RaftState): void {
 }
 
 function isElectionDue(raft: RaftState): boolean {
-  const delay = isApplyBehind(raft) ? STALLED_DELAY_TIMEOUTS * raft.options.electionTicks : 0
+  const delay = isApplyStalled(raft) ? STALLED_DELAY_TIMEOUTS * raft.options.electionTicks : 0
   return raft.electionElapsed >= raft.electionTimeout + delay
 }
 

@@ -412,6 +412,31 @@ describe('with a state machine that applies five commands per tick', () => {
     expect(statusOf(world, 'c').role).toBe('leader')
   })
 
+  test('a lagging follower drops its own proposals, except urgent ones', async () => {
+    await using world = await start(['b'])
+    await run(world, TIMEOUT_TICKS, { a: 3 * PER_TICK })
+    const { node } = world.at('b')
+    const urgent = watchOutcome(node.propose(COMMAND, { isUrgent: true, isCommitEnough: true }))
+    const { lastIndex } = statusOf(world, 'a')
+    const { b } = await run(world, 3, { b: 1 })
+    expect([urgent.state(), codesOf(b)]).toEqual(['done', new Set(['PROPOSAL_DROPPED'])])
+    expect(statusOf(world, 'a').lastIndex).toBe(lastIndex + 1)
+  })
+
+  longTest('leadership moves ever more rarely if leading is what slows a member', async () => {
+    await using world = await start(IDS)
+    const { term } = statusOf(world, 'a')
+    for (let tick = 0; tick < 600; tick++) {
+      await run(world, 1, { a: PER_TICK, b: PER_TICK })
+      for (const id of IDS.filter((each) => statusOf(world, each).role !== 'leader'))
+        for (let call = 0; call < 3; call++) {
+          world.at(id).machine.applies.open()
+          await world.settle()
+        }
+    }
+    expect(statusOf(world, 'a').term - term).toBeOneOf([2, 3, 4])
+  })
+
   test('a leader that is slower than its followers transfers its leadership', async () => {
     await using world = await start(['a'])
     const { b } = await run(world, 2 * TIMEOUT_TICKS, { b: 2 * PER_TICK })

@@ -265,6 +265,7 @@ describe('flow control', () => {
 
   test('a proposal beyond maxUnappliedBytes is refused for that reason', () => {
     const a = leader({ maxUnappliedBytes: entryBytes(text('x')) })
+    a.slowMachine = true
     a.propose('x', 'y')
     a.receive(accepted({ from: 'b', term: a.raft.term, index: a.raft.lastIndex }))
     expect(a.propose('z')).toMatchObject({ accepted: 0, why: 'too much is unapplied' })

@@ -101,8 +101,11 @@ export class Forwarding<Result> {
     const isTraceable = this.#termWithReceipts === term
     const sent = this.#termWithDeduplication === term ? { number: 1, after, tick: now } : null
     const window = this.#window
-    if (!this.#proposals.canSend(term, window.freeBytes)) return
-    const queue = this.#proposals.takeQueue(window.freeBytes)
+    // If this node could not apply them in time, all but the urgent proposals stay queued until they are shed.
+    const isLagging = this.#raft.neededTicks >= this.#options.requestTimeoutTicks
+    const freeBytes = isLagging ? 0 : window.freeBytes
+    if (!this.#proposals.canSend(term, freeBytes)) return
+    const queue = this.#proposals.takeQueue(freeBytes)
     const groups = queue.some(isUrgent)
       ? [queue.filter(isUrgent), queue.filter((proposal) => !isUrgent(proposal))]
       : [queue]

@@ -290,7 +290,7 @@ export class Proposals<Result> {
     const isDue = (proposal: Proposal<Result>): boolean => proposal.deadline <= now
     const hint = leader === null ? '' : '. The leader may be overloaded: retry later'
     this.#dropQueued(
-      now,
+      isDue,
       `no leader accepted the proposal within the request timeout${hint}`,
       leader,
     )
@@ -311,11 +311,16 @@ export class Proposals<Result> {
   /** Rejects the queued proposals that time out at or before `tick`, because they could not complete by then. */
   shed(tick: number, leader: NodeId | null): void {
     const why = 'too many proposals are ahead of this one to complete it in time: retry later'
-    this.#dropQueued(tick, why, leader)
+    // A lease renewal needs only to be committed, so it can succeed even on a node that lags.
+    this.#dropQueued(({ deadline, isUrgent }) => deadline <= tick && !isUrgent, why, leader)
   }
 
-  #dropQueued(tick: number, why: string, leader: NodeId | null): void {
-    for (const proposal of this.#queue.takeAll(({ deadline }) => deadline <= tick))
+  #dropQueued(
+    matches: (proposal: Proposal<Result>) => boolean,
+    why: string,
+    leader: NodeId | null,
+  ): void {
+    for (const proposal of this.#queue.takeAll(matches))
       fail(proposal, new RaftError('PROPOSAL_DROPPED', why, { leader }))
   }
 
