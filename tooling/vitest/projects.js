@@ -7,7 +7,6 @@
  */
 import { existsSync, readdirSync, readFileSync } from 'node:fs'
 import { basename, dirname, join, sep } from 'node:path'
-import { constantExports } from './constant-exports.js'
 import { ROOT, workspacePackages } from './workspace.js'
 
 /** Resolve packages to their sources so that stack traces point to the original code. */
@@ -46,8 +45,8 @@ export function testProjects(mode) {
     const include = tests.map((directory) => `${directory}/**/*.test.ts`)
     const isolated = project({ dir, name: `${name} (isolated)`, include: apart })
     const shared = project({ dir, name, isolate: false, include, exclude })
-    shared.plugins.push(exportsInCacheKey(), ...(apart.length === 0 ? [] : [alongWith(isolated)]))
-    return shared
+    const plugins = [exportsInCacheKey(), ...(apart.length === 0 ? [] : [alongWith(isolated)])]
+    return { ...shared, plugins }
   })
 }
 
@@ -116,7 +115,6 @@ function project(test) {
   return {
     // A common root lets projects share the transform cache.
     root: ROOT,
-    plugins: [constantExports()],
     resolve: { conditions },
     ssr: { resolve: { conditions, externalConditions: conditions } },
     test: {

@@ -4,7 +4,6 @@
  */
 import { configureGlobal } from 'fast-check'
 import { resetGlobalState } from './between-files.js'
-import { settleExports } from './constant-exports.js'
 import { isolateAws } from './isolate-aws.js'
 import { delayOptimization } from './optimizer.js'
 import { requireBuild } from './require-build.js'
@@ -13,6 +12,5 @@ requireBuild()
 resetGlobalState()
 isolateAws()
 delayOptimization()
-Object.assign(globalThis, { settleExports })
 // Property tests are deterministic. To use another seed, run e.g. `CORACLE_SEED=2 pnpm test`.
 configureGlobal({ seed: Number(process.env.CORACLE_SEED ?? 1) })
