@@ -23,8 +23,9 @@ const { changed, filters, list } = readOptions(
     list: values.list,
   }),
 )
-const longTests = listFiles(ROOT, '--cached', '--others', '*.long.test.ts')
-const related = relatedFiles(changed, longTests).map((file) => join(ROOT, file))
+// Of these files, Vitest selects only those that contain long tests.
+const testFiles = listFiles(ROOT, '--cached', '--others', '*.test.ts')
+const related = relatedFiles(changed, testFiles).map((file) => join(ROOT, file))
 
 const vitest = await createVitest('test', { mode: 'long', watch: false, related, reporters: [{}] })
 // These would select every test after any change to a manifest or to the server.

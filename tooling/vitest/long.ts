@@ -1,22 +1,25 @@
 /**
- * Lets a quick test file leave work to the long tests. `name.long.test.ts` must contain
- * `import './name.test.ts'`, which runs the whole file again at full size.
+ * Lets a quick test file leave work to the long tests, which run every test file that imports this
+ * module (see projects.js). Do not import it from a helper.
  */
-import { describe, expect, test, type TestFunction } from 'vitest'
+import { describe, test, type TestFunction, type TestOptions, TestRunner } from 'vitest'
 
-/** Returns `long` in a long test file, and `quick` otherwise. */
+/** Options for a test or suite that the quick tests omit: `test('title', LONG, () => {})`. */
+export const LONG: Pick<TestOptions, 'tags'> = { tags: ['long'] }
+
+/** Returns `quick` in the quick tests, and `long` in any run that includes long tests. */
 export function scaled<Value>(quick: Value, long: Value): Value {
-  return expect.getState().testPath?.endsWith('.long.test.ts') === true ? long : quick
+  return TestRunner.matchesTags(['long']) ? long : quick
 }
 
 /** Defines a test that the quick tests omit. */
 export function longTest(name: string, run: TestFunction): void {
-  if (scaled(false, true)) test(name, run)
+  test(name, LONG, run)
 }
 
 /** Defines a suite that the quick tests omit. */
 export function longDescribe(name: string, define: () => void): void {
-  if (scaled(false, true)) describe(name, define)
+  describe(name, LONG, define)
 }
 
 /** Returns all cases in a long test file, and otherwise only the case at `index`. */

@@ -32,19 +32,24 @@ const V8_FLAGS = [
   '--initial-old-space-size=256',
 ]
 
+/** Filters out the tests that have the tag of `LONG` in long.ts. */
+export const WITHOUT_LONG = '!long'
+
 /**
- * @param {string} mode `long` selects only `*.long.test.ts` files, and `quick` excludes them. Any
- * other value selects all tests.
+ * @param {string} mode `quick` omits `*.long.test.ts` files and tests with the tag `long`. `long`
+ * selects the files that contain long tests, and runs all of their tests. Any other value selects
+ * all tests.
  */
 export function testProjects(mode) {
+  const tagsFilter = mode === 'quick' ? [WITHOUT_LONG] : undefined
   return selectSuites(mode).map(({ dir, name, tests, files }) => {
     const inTier = (file) =>
-      isLong(file) ? mode !== 'quick' : mode === 'quick' || (mode !== 'long' && !isRerun(dir, file))
+      mode === 'quick' ? !isLong(file) : mode !== 'long' || hasLongTests(join(dir, file))
     const apart = files.filter((file) => inTier(file) && needsOwnProcess(join(dir, file)))
     const exclude = [...files.filter((file) => !inTier(file)), ...apart]
     const include = tests.map((directory) => `${directory}/**/*.test.ts`)
-    const isolated = project({ dir, name: `${name} (isolated)`, include: apart })
-    const shared = project({ dir, name, isolate: false, include, exclude })
+    const isolated = project({ dir, name: `${name} (isolated)`, include: apart, tagsFilter })
+    const shared = project({ dir, name, isolate: false, include, exclude, tagsFilter })
     const plugins = [exportsInCacheKey(), ...(apart.length === 0 ? [] : [alongWith(isolated)])]
     return { ...shared, plugins }
   })
@@ -94,16 +99,20 @@ export function isLong(file) {
   return file.endsWith('.long.test.ts')
 }
 
-/** Whether a long test file imports this file (see long.ts). A process can load it only once. */
-export function isRerun(dir, file) {
-  const long = join(dir, file.replace(/\.test\.ts$/, '.long.test.ts'))
-  return existsSync(long) && readFileSync(long, 'utf8').includes(`import './${basename(file)}'`)
+/** Whether the quick tests omit all or part of this test file, or run it at a smaller size. */
+export function hasLongTests(path) {
+  return isLong(path) || usesLongTag(readFileSync(path, 'utf8'))
+}
+
+/** Whether the source imports long.ts, or sets the tag directly. */
+export function usesLongTag(source) {
+  return /tooling-vitest\/long'$|\btags: \[?'long'/m.test(source)
 }
 
 /** Also checks the helpers that the file imports from its own directory. */
 function needsOwnProcess(path) {
   const source = readFileSync(path, 'utf8')
-  const helpers = [...source.matchAll(/(?: from|^import) '(\.\/[^']+\.ts)'$/gm)]
+  const helpers = [...source.matchAll(/ from '(\.\/[^']+\.ts)'$/gm)]
     .map(([, name]) => join(dirname(path), name))
     .filter((helper) => existsSync(helper))
   return [source, ...helpers.map((helper) => readFileSync(helper, 'utf8'))].some((text) =>
@@ -120,6 +129,7 @@ function project(test) {
     test: {
       setupFiles: [join(import.meta.dirname, 'setup.js')],
       execArgv: V8_FLAGS,
+      tags: [{ name: 'long', description: 'Omitted from the quick tests.' }],
       // Cache transformed modules between runs. Do not enable this option for the root project:
       // after a lockfile change, Vitest would delete the cache while global setup is still writing
       // to it.

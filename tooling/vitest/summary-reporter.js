@@ -1,4 +1,5 @@
 import { relative } from 'node:path'
+import { WITHOUT_LONG } from './projects.js'
 import { ROOT } from './workspace.js'
 
 /**
@@ -59,10 +60,13 @@ function countModule(module, counts) {
   // Tests are skipped when a program or a feature of the platform is missing. CI on Linux has them
   // all, so it treats a skipped test as a failure.
   const maySkip = !process.env.CORACLE_ALL_TESTS
+  const omitsLong = module.project.config.tagsFilter?.includes(WITHOUT_LONG)
   const before = counts.failed
   counts.failed += module.errors().length
   for (const suite of module.children.allSuites()) counts.failed += suite.errors().length
   for (const test of module.children.allTests()) {
+    // Vitest reports these as skipped, but they belong to the long tests.
+    if (omitsLong && test.tags.includes('long')) continue
     const { state, note } = test.result()
     if (state === 'passed') counts.passed += 1
     else if (state === 'skipped' && maySkip) counts.skipped += 1

@@ -17,8 +17,8 @@ const PACKAGES = workspacePackages()
  * Returns files for `vitest related`, which runs each test that is, or imports, one of them. All paths
  * are relative to the root.
  */
-export function relatedFiles(changed, longTests) {
-  if (changed.some((file) => CONFIGURES_TESTS.test(file))) return longTests
+export function relatedFiles(changed, testFiles) {
+  if (changed.some((file) => CONFIGURES_TESTS.test(file))) return testFiles
   const isInBuild = (file) => !file.includes('/test/') && !file.endsWith('.md')
   const rebuilt = dependents(changed.filter(isInBuild).map(folderOf))
   // Tests also read other files of their package, such as a chart, or run them as child processes.
@@ -29,7 +29,7 @@ export function relatedFiles(changed, longTests) {
     build === 'packages/*'
       ? [...rebuilt].some((folder) => folder.startsWith('packages/'))
       : rebuilt.has(build)
-  const tests = longTests.filter(
+  const tests = testFiles.filter(
     (test) =>
       opaque.includes(folderOf(test)) ||
       (READS_PAGES.test(test) && changed.some((file) => PAGE.test(file))) ||

@@ -1,5 +1,6 @@
 import { existsSync, readdirSync, readFileSync } from 'node:fs'
 import { basename, join } from 'node:path'
+import { hasLongTests } from '@coracle/tooling-vitest/projects'
 import { workspacePackages } from '@coracle/tooling-vitest/workspace'
 import { expect, test } from 'vitest'
 import { parse } from 'yaml'
@@ -27,8 +28,11 @@ test('every TypeScript package has the standard scripts', () => {
   const missing = workspacePackages().flatMap(({ folder, manifest }) => {
     if (!existsSync(join(root, folder, 'tsconfig.json'))) return []
     const tests = join(root, folder, 'test')
-    const hasLongTests =
-      existsSync(tests) && readdirSync(tests, { recursive: true }).join().includes('.long.test.ts')
+    const needsLongScript =
+      existsSync(tests) &&
+      readdirSync(tests, { recursive: true, encoding: 'utf8' }).some(
+        (file) => file.endsWith('.test.ts') && hasLongTests(join(tests, file)),
+      )
     const isBuilt = folder.startsWith('apps/') || manifest.private !== true
     return [
       'test',
@@ -37,7 +41,7 @@ test('every TypeScript package has the standard scripts', () => {
       ...(isBuilt ? ['build'] : []),
       // Otherwise, `pnpm pack` omits the build or packs a stale one.
       ...(published.includes(folder) ? ['prepack'] : []),
-      ...(hasLongTests ? ['test:long'] : []),
+      ...(needsLongScript ? ['test:long'] : []),
     ]
       .filter((script) => manifest.scripts?.[script] === undefined)
       .map((script) => `${folder}: ${script}`)

@@ -1,20 +1,17 @@
 import { existsSync, readdirSync, readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { expect, test } from 'vitest'
-import { isRerun } from '../projects.js'
+import { usesLongTag } from '../projects.js'
 import { ROOT, workspacePackages } from '../workspace.js'
 
-test('a long test file imports each quick test file that leaves work to it', () => {
-  const missing = workspacePackages()
+// The long tests select a file by its own source, so they would miss a test that a helper marks.
+test('no test helper marks or scales tests', () => {
+  const helpers = workspacePackages()
     .map(({ folder }) => join(ROOT, folder, 'test'))
     .filter((dir) => existsSync(dir))
     .flatMap((dir) =>
-      readdirSync(dir, { recursive: true, encoding: 'utf8' }).filter(
-        (file) =>
-          file.endsWith('.test.ts') &&
-          /tooling-vitest\/long'$/m.test(readFileSync(join(dir, file), 'utf8')) &&
-          !isRerun(dir, file),
-      ),
+      readdirSync(dir, { recursive: true, encoding: 'utf8' }).map((file) => join(dir, file)),
     )
-  expect(missing).toEqual([])
+    .filter((path) => path.endsWith('.ts') && !path.endsWith('.test.ts'))
+  expect(helpers.filter((path) => usesLongTag(readFileSync(path, 'utf8')))).toEqual([])
 })
