@@ -1,7 +1,6 @@
 import { expect, test } from 'vitest'
 import { SCENARIOS } from '../src/core/scenarios.ts'
 import { simulateCore } from '../src/core/simulate.ts'
-import './core.test.ts'
 
 test('the core packages survive every configuration mistake, and serve clients under faults', async () => {
   const left = new Set<unknown>([

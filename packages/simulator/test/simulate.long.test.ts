@@ -3,7 +3,6 @@ import { describe, expect, test } from 'vitest'
 import { createRandom } from '../src/environment/random.ts'
 import { type Report, simulate } from '../src/index.ts'
 import { drawPlan } from '../src/plan.ts'
-import './simulate.test.ts'
 
 const WHOLE_TRACE = 1_000_000
 const reports = new Map<number, Report>()

@@ -1,7 +1,6 @@
 import { expect, test } from 'vitest'
 import { COMMAND, counter, createCluster, throttle } from './group-cluster.ts'
 import { pass } from './network.ts'
-import './nodes.test.ts'
 
 test('a transfer resumes after it has waited for many others', async () => {
   const { a, c, events, startGroup } = createCluster({}, throttle)

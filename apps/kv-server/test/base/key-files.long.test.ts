@@ -1,1 +1,0 @@
-import './key-files.test.ts'

@@ -1,1 +1,0 @@
-import './restore.test.ts'

@@ -1,1 +1,0 @@
-import './bolt-file.test.ts'

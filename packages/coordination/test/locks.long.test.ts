@@ -1,1 +1,0 @@
-import './locks.test.ts'

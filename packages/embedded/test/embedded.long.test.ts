@@ -1,1 +1,0 @@
-import './embedded.test.ts'

@@ -1,1 +1,0 @@
-import './watch-messages.test.ts'

@@ -1,1 +1,0 @@
-import './cluster-state.test.ts'

@@ -1,1 +1,0 @@
-import './descending.test.ts'

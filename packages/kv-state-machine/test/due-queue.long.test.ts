@@ -1,1 +1,0 @@
-import './due-queue.test.ts'

@@ -1,1 +1,0 @@
-import './inspection.test.ts'

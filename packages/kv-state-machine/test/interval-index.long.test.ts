@@ -1,1 +1,0 @@
-import './interval-index.test.ts'

@@ -1,1 +1,0 @@
-import './kv-store-services.test.ts'

@@ -1,1 +1,0 @@
-import './paused-groups.test.ts'

@@ -1,1 +1,0 @@
-import './snapshot.test.ts'

@@ -1,1 +1,0 @@
-import './watch.test.ts'

@@ -1,1 +1,0 @@
-import './background.test.ts'

@@ -1,1 +1,0 @@
-import './node-backups.test.ts'

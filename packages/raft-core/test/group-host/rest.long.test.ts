@@ -1,1 +1,0 @@
-import './rest.test.ts'

@@ -1,1 +1,0 @@
-import './unloading.test.ts'

@@ -1,1 +1,0 @@
-import './warnings.test.ts'

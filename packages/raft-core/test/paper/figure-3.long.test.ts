@@ -1,1 +1,0 @@
-import './figure-3.test.ts'

@@ -1,1 +1,0 @@
-import './pausing.test.ts'

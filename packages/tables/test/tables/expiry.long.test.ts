@@ -1,1 +1,0 @@
-import './expiry.test.ts'

@@ -1,1 +1,0 @@
-import './invalid-connections.test.ts'
