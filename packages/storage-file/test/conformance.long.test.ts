@@ -1,16 +1,7 @@
-import { describe, vi } from 'vitest'
+import { vi } from 'vitest'
 import { SEGMENT_SIZES } from '../src/write-ahead-log.ts'
 import { testConformance } from './conformance.ts'
 
 vi.mock('node:fs/promises', { spy: true })
 
 testConformance({ fsync: true, blocking: true, sizes: SEGMENT_SIZES })
-
-describe('with tiny segments', () => {
-  testConformance({
-    quick: true,
-    fsync: false,
-    blocking: false,
-    sizes: { firstBytes: 100, bytes: 500 },
-  })
-})

@@ -65,20 +65,17 @@ async function damageSnapshot({ location }: Disk): Promise<void> {
 
 export function testConformance({
   quick = false,
-  titles = /^/,
+  test: define = test,
   ...options
 }: {
   quick?: boolean
-  titles?: RegExp
+  test?: (title: string, run: () => Promise<void>) => void
   fsync: boolean
   blocking: boolean
   sizes: typeof SEGMENT_SIZES
 }): void {
   storageConformance<Disk>({
-    test(title, run) {
-      if (!titles.test(title)) return
-      test(title, run)
-    },
+    test: define,
     quick,
     createDisk,
     createSmallDisk,

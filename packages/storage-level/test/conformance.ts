@@ -65,30 +65,22 @@ export function onlyGroupOf(disk: SharedLevelStorage): Storage {
   return wrapStorage(storage, { [Symbol.asyncDispose]: () => storage.close().then(disk.close) })
 }
 
-/** Returns a `test` function that defines only the tests whose titles match. */
-export function testsMatching(
-  titles: RegExp = /^/,
-): (title: string, run: () => Promise<void>) => void {
-  return (title, run) => {
-    if (!titles.test(title)) return
-    test(title, run)
-  }
-}
+export type DefineTest = (title: string, run: () => Promise<void>) => void
 
 /** Tests a group that is the only one in its shared directory. */
 export function testGroupConformance(
   {
     quick = false,
-    titles,
+    test: define = test,
     ...options
-  }: Partial<LevelStorageOptions> & { quick?: boolean; titles?: RegExp } = {},
+  }: Partial<LevelStorageOptions> & { quick?: boolean; test?: DefineTest } = {},
   createEngine?: (location: string) => Engine,
 ): void {
   const prefix = dataKeys(0).gte
   testConformance({
     fsync: false,
     quick,
-    titles,
+    test: define,
     chunks: { gte: prefixed(prefix, CHUNK_KEYS.gte), lt: prefixed(prefix, CHUNK_KEYS.lt) },
     ...(createEngine && { createEngine }),
     open: (own) => onlyGroupOf(sharedLevelStorage({ ...options, ...own })),
@@ -98,7 +90,7 @@ export function testGroupConformance(
 export function testConformance({
   fsync,
   quick = false,
-  titles,
+  test: define = test,
   open = levelStorage,
   chunks = CHUNK_KEYS,
   createEngine = (path) =>
@@ -106,14 +98,14 @@ export function testConformance({
 }: {
   fsync: boolean
   quick?: boolean
-  titles?: RegExp | undefined
+  test?: DefineTest
   open?: (options: LevelStorageOptions) => Storage
   /** The keys of the snapshot's chunks. */
   chunks?: KeyRange
   createEngine?: (location: string) => Engine
 }): void {
   storageConformance<Disk>({
-    test: testsMatching(titles),
+    test: define,
     quick,
     createDisk,
     async open(disk) {

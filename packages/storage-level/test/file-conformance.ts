@@ -3,6 +3,7 @@ import { readdir, readFile, writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import { storageConformance } from '@coracle/raft-core/conformance'
 import { type SmallVolume, smallVolume } from '@coracle/tooling-test-support'
+import { test } from 'vitest'
 import { openDirectory } from '../src/directory.ts'
 import type { Engine } from '../src/engine.ts'
 import { fileSystemAt } from '../src/file-system.ts'
@@ -13,10 +14,10 @@ import { sharedStorage } from '../src/shared/shared-storage.ts'
 import {
   crash,
   createDisk,
+  type DefineTest,
   type Disk,
   onlyGroupOf,
   removeDisk,
-  testsMatching,
 } from './conformance.ts'
 
 /** Larger than a small disk, so that no compaction changes the free space during a test. */
@@ -66,16 +67,16 @@ async function damageSnapshot({ location }: Disk): Promise<void> {
 export function testFileConformance({
   isShared,
   quick = false,
-  titles,
+  test: define = test,
   rocksdb = null,
 }: {
   isShared: boolean
   quick?: boolean
-  titles?: RegExp
+  test?: DefineTest
   rocksdb?: RocksDbBinding | null
 }): void {
   storageConformance<Disk & { capacityBytes?: number }>({
-    test: testsMatching(titles),
+    test: define,
     quick,
     createDisk,
     createSmallDisk: async (capacityBytes) => ({ ...(await createDisk()), capacityBytes }),

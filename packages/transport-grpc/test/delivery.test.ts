@@ -1,4 +1,4 @@
-/** Quick versions of the delivery tests in conformance.long.test.ts. */
+/** Quick versions of the long delivery tests in conformance.test.ts. */
 import { beat } from '@coracle/test-transport'
 import { until } from '@coracle/tooling-test-support'
 import { expect, test } from 'vitest'

@@ -1,12 +1,12 @@
 import type { Transport } from '@coracle/raft-core'
 import { transportConformance } from '@coracle/raft-core/conformance'
-import { longTest } from '@coracle/tooling-vitest/long'
+import { LONG } from '@coracle/tooling-vitest/long'
 import { test } from 'vitest'
 import { memoryNetwork } from '../src/index.ts'
 
 transportConformance({
   reportsDown: true,
-  test: (name, run) => (/large batches|20 MiB/.test(name) ? longTest : test)(name, run),
+  test: (name, run) => test(name, /large batches|20 MiB/.test(name) ? LONG : {}, run),
   floodMessages: 2_000,
   open: async () => {
     const network = memoryNetwork({ maxQueuedMessages: 1_500 })

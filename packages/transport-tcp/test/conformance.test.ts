@@ -4,12 +4,12 @@ import { certify } from '@coracle/tooling-test-support/certificates'
 import { startSlowProxy } from '@coracle/tooling-test-support'
 import { existsSync } from 'node:fs'
 import { captureWarnings } from '@coracle/tooling-test-support/warnings'
-import { longTest } from '@coracle/tooling-vitest/long'
+import { LONG } from '@coracle/tooling-vitest/long'
 import { beforeAll, test } from 'vitest'
 import { tcpTransport } from '../src/index.ts'
 
 /** These tests transfer megabytes. */
-const LONG =
+const SLOW =
   /large batches|same sender|backpressure|largest command|20 MiB|receiver is (slow|pausing)|three Raft|data slowly/
 /** These tests only wait for real keepalive timeouts, so they can wait at the same time. */
 const WAITING = /keepalive timeout|maxConnections is low|connection (stalls|stops delivering)/
@@ -21,8 +21,7 @@ networkTransportConformance({
   reportsDown: true,
   verifiesCallers: true,
   test(name, run) {
-    if (LONG.test(name)) longTest(name, run)
-    else (WAITING.test(name) ? test.concurrent : test)(name, run)
+    test(name, { ...(SLOW.test(name) && LONG), concurrent: WAITING.test(name) }, run)
   },
   unixSocketTest(name, run) {
     test(name, (context) => {

@@ -1,3 +1,0 @@
-import { testGroupConformance } from './conformance.ts'
-
-testGroupConformance()

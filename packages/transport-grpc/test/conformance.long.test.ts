@@ -1,3 +1,0 @@
-import { testConformance } from './conformance.ts'
-
-testConformance({ isLong: true })
