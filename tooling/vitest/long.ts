@@ -2,7 +2,7 @@
  * Lets a quick test file leave work to the long tests, which run every test file that imports this
  * module (see projects.js). Do not import it from a helper.
  */
-import { describe, test, type TestFunction, type TestOptions, TestRunner } from 'vitest'
+import { type TestOptions, TestRunner } from 'vitest'
 
 /** Options for a test or suite that the quick tests omit: `test('title', LONG, () => {})`. */
 export const LONG: Pick<TestOptions, 'tags'> = { tags: ['long'] }
@@ -10,16 +10,6 @@ export const LONG: Pick<TestOptions, 'tags'> = { tags: ['long'] }
 /** Returns `quick` in the quick tests, and `long` in any run that includes long tests. */
 export function scaled<Value>(quick: Value, long: Value): Value {
   return TestRunner.matchesTags(['long']) ? long : quick
-}
-
-/** Defines a test that the quick tests omit. */
-export function longTest(name: string, run: TestFunction): void {
-  test(name, LONG, run)
-}
-
-/** Defines a suite that the quick tests omit. */
-export function longDescribe(name: string, define: () => void): void {
-  describe(name, LONG, define)
 }
 
 /** Returns all cases in a long test file, and otherwise only the case at `index`. */

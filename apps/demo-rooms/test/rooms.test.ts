@@ -5,7 +5,7 @@ import { HOST, TRANSPORTS } from '@coracle/demo-kit'
 import { sharedLevelStorage } from '@coracle/storage-level'
 import { eventually, freePorts, REAL_TICKS } from '@coracle/tooling-test-support'
 import { captureWarnings } from '@coracle/tooling-test-support/warnings'
-import { longTest, sample } from '@coracle/tooling-vitest/long'
+import { LONG, sample } from '@coracle/tooling-vitest/long'
 import { expect, onTestFinished, test } from 'vitest'
 import { forwarder } from '../src/forward.ts'
 import { CATALOG, Rooms } from '../src/rooms.ts'
@@ -68,8 +68,9 @@ async function startCluster(size: number, { hasCatalog = true } = {}) {
   return { peers, hosts, start, stop, send, expectBody, expectStatus, post }
 }
 
-longTest(
+test(
   'a process starts a room that was created while it was down, and restores its quorum',
+  LONG,
   async () => {
     const { start, stop, post, expectBody } = await startCluster(3)
     const name = 'café / ☕?'
@@ -147,7 +148,7 @@ test('the catalog stops at an unknown command', async () => {
   await expect.poll(() => warnings.messages).toEqual([expect.stringContaining('rename-room')])
 })
 
-longTest('a room keeps its latest 100 messages across a restart', async () => {
+test('a room keeps its latest 100 messages across a restart', LONG, async () => {
   const { start, stop, send, post } = await startCluster(1)
   await Promise.all(Array.from({ length: 120 }, () => post(0, '/rooms/a', 'text')))
   await stop(0)

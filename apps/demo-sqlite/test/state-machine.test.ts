@@ -12,8 +12,8 @@ import { join } from 'node:path'
 import type { StateMachine } from '@coracle/raft-core'
 import { stateMachineConformance } from '@coracle/raft-core/conformance'
 import { DatabaseSync } from '@photostructure/sqlite'
-import { longDescribe } from '@coracle/tooling-vitest/long'
-import { afterAll, expect, test, vi } from 'vitest'
+import { LONG } from '@coracle/tooling-vitest/long'
+import { afterAll, describe, expect, test, vi } from 'vitest'
 import { encodeCommand, type Outcome, Sql } from '../src/sql.ts'
 import { BEGIN_COMMAND, existingDatabase, SqliteStateMachine } from '../src/state-machine.ts'
 import { parseScript } from '../src/statements.ts'
@@ -54,7 +54,7 @@ class Machine extends SqliteStateMachine<Outcome, Sql> {
   }
 }
 
-longDescribe('conformance', () => {
+describe('conformance', LONG, () => {
   const statements = [
     'CREATE TABLE t (n UNIQUE, r DEFAULT (random()), at DEFAULT CURRENT_TIMESTAMP)',
     ...Array.from({ length: 12 }, (_, n) => `INSERT INTO t (n) VALUES (${n % 9}) RETURNING *`),

@@ -1,4 +1,4 @@
-import { longTest } from '@coracle/tooling-vitest/long'
+import { LONG } from '@coracle/tooling-vitest/long'
 import { expect, test } from 'vitest'
 import { Clients } from '../src/replicas/clients.ts'
 import { Fleet } from '../src/replicas/fleet.ts'
@@ -8,7 +8,7 @@ import { drawBuggyRolloutPlan, ELECTION_MS } from '../src/replicas/plan.ts'
 import { simulateReplicas } from '../src/replicas/simulate.ts'
 import { World } from '../src/replicas/world.ts'
 
-longTest('Clients.finish() waits until a removed member has been replaced', async () => {
+test('Clients.finish() waits until a removed member has been replaced', LONG, async () => {
   const world = new World(2, 0)
   const ledger = new Ledger(world)
   const fleet = new Fleet(world, ledger)

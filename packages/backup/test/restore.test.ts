@@ -4,7 +4,7 @@ import { fromBigInt } from '@coracle/etcd-protocol'
 import type { Event } from '@coracle/etcd-protocol/wire'
 import type { AuthState, KvStateMachine } from '@coracle/kv-state-machine'
 import { until } from '@coracle/tooling-test-support'
-import { longTest } from '@coracle/tooling-vitest/long'
+import { LONG } from '@coracle/tooling-vitest/long'
 import { expect, onTestFinished, test, vi } from 'vitest'
 import { type ArchiveFile, parseName } from '../src/archive/names.ts'
 import { openArchive } from '../src/archive/open.ts'
@@ -108,7 +108,7 @@ test('a point-in-time restore includes only writes up to that time', async () =>
   expect(await failureOf({ from, at: at('09:59') })).toMatchObject({ code: 'NOT_FOUND' })
 })
 
-longTest('warns when restoring to a time at which no agent was running', async () => {
+test('warns when restoring to a time at which no agent was running', LONG, async () => {
   const setTime = useFakeDate()
   const { client, to: from, agent } = await newBackedUp()
   await agent.close()
@@ -121,7 +121,7 @@ longTest('warns when restoring to a time at which no agent was running', async (
   expect(state.warnings).toEqual([expect.stringContaining('was behind')])
 })
 
-longTest('warns if the target time is ambiguous because the clock moved backwards', async () => {
+test('warns if the target time is ambiguous because the clock moved backwards', LONG, async () => {
   const setTime = useFakeDate()
   const { client, to: from } = await newBackedUp()
   for (const time of ['10:10', '10:30', '10:15', '10:40']) {
@@ -136,8 +136,9 @@ longTest('warns if the target time is ambiguous because the clock moved backward
     )
 })
 
-longTest(
+test(
   'warns about a backward clock jump that happened before the last full backup',
+  LONG,
   async () => {
     const setTime = useFakeDate()
     const { client, to: from, agent } = await newBackedUp()
@@ -177,7 +178,7 @@ test.for<[string, (path: string) => Promise<void>]>([
   })
 })
 
-longTest('detects a missing change file even if no revisions are missing', async () => {
+test('detects a missing change file even if no revisions are missing', LONG, async () => {
   const { client, to: from, agent } = await newBackedUp()
   const revision = await saved(client)
   await agent.close()
@@ -233,7 +234,7 @@ async function writeOverlap(
   await archive.write({ ...last, after: files[0]!.after }, { header: read[0]!.header, body }, NEVER)
 }
 
-longTest('restores user and lease changes when change files overlap', async () => {
+test('restores user and lease changes when change files overlap', LONG, async () => {
   const { client, to: from, agent } = await newBackedUp()
   const [ended, reused] = [await client.leases.grant(500), await client.leases.grant(600)]
   const untilSaved = (...ttls: number[]) =>
@@ -310,7 +311,7 @@ test.for(['agree', 'disagree'])(
   },
 )
 
-longTest("reports unrelated files and other clusters' backups in the archive", async () => {
+test("reports unrelated files and other clusters' backups in the archive", LONG, async () => {
   const [own, other] = [await newArchive(), await createArchive()]
   const [timeline, foreign] = [dirname(own.middle), dirname(other.middle)]
   await writeFile(join(own.from, 'notes.txt'), '')

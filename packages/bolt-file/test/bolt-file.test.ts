@@ -1,7 +1,7 @@
 import { readFile } from 'node:fs/promises'
 import { gunzipSync } from 'node:zlib'
 import * as fc from 'fast-check'
-import { longTest, scaled } from '@coracle/tooling-vitest/long'
+import { LONG, scaled } from '@coracle/tooling-vitest/long'
 import { describe, expect, test } from 'vitest'
 import { BoltFileError, boltMeter, boltWriter, checkBolt, openBolt } from '../src/index.ts'
 import { hex, readAll, sourceOf, type TestBucket, writeAll } from './memory-file.ts'
@@ -66,7 +66,7 @@ describe('written files', () => {
     },
   )
 
-  longTest('do not overflow the 16-bit element count with very large pages', async () => {
+  test('do not overflow the 16-bit element count with very large pages', LONG, async () => {
     const [[, content] = []] = await readAll(writeAll(numbered(70_000, 5), 2 << 20))
     expect(content).toHaveLength(70_000)
   })

@@ -7,7 +7,7 @@ import { ENVIRONMENT, type Environment } from '@coracle/etcd-client/carrier'
 import { startProgram } from '@coracle/tooling-processes/program'
 import { FROM_SOURCES, until } from '@coracle/tooling-test-support'
 import { captureWarnings } from '@coracle/tooling-test-support/warnings'
-import { longTest } from '@coracle/tooling-vitest/long'
+import { LONG } from '@coracle/tooling-vitest/long'
 import { afterAll, afterEach, beforeAll, beforeEach, describe, expect, test, vi } from 'vitest'
 import {
   coordination,
@@ -286,7 +286,7 @@ describe('lock', () => {
     await expect(failing).rejects.toMatchObject({ code: 'LOCK_LOST', cause })
   })
 
-  longTest('rejects a write from a paused process whose lock has expired', async ({ skip }) => {
+  test('rejects a write from a paused process whose lock has expired', LONG, async ({ skip }) => {
     skip(process.platform === 'win32', 'Windows has no SIGSTOP')
     const fixture = join(import.meta.dirname, 'paused-holder.fixture.js')
     const holder = startProgram(process.execPath, [...FROM_SOURCES, fixture, server.addresses[0]!])

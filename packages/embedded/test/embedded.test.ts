@@ -5,7 +5,7 @@ import { startMember } from '@coracle/cluster'
 import { startServer } from '@coracle/etcd-api'
 import { fileStateFiles } from '@coracle/storage-file'
 import { eventually, freeAddresses, REAL_TICKS, until } from '@coracle/tooling-test-support'
-import { longTest } from '@coracle/tooling-vitest/long'
+import { LONG } from '@coracle/tooling-vitest/long'
 import { expect, onTestFinished, test, vi } from 'vitest'
 import manifest from '../package.json' with { type: 'json' }
 import {
@@ -101,7 +101,7 @@ test('compacts history even if uptime never reaches the retention period', async
   expect((await client.get('a', { revision: revision + 1 }))?.text).toBe('2')
 })
 
-longTest('forwards status requests to peers, and recovers from quorum loss', async () => {
+test('forwards status requests to peers, and recovers from quorum loss', LONG, async () => {
   const founders = await freeAddresses(2)
   const locations = [await newDirectory(), await newDirectory()]
   const options = founders.map((address, at) => ({
@@ -124,7 +124,7 @@ longTest('forwards status requests to peers, and recovers from quorum loss', asy
   expect(await listKeys(await start({ location: locations[0]! }))).toEqual(['a', 'b'])
 })
 
-longTest('a learner serves both in-process and network clients', async () => {
+test('a learner serves both in-process and network clients', LONG, async () => {
   const { learner } = await startWithLearner({ listenClients: ['127.0.0.1:0'] })
   const { client, member, addresses } = learner
   expect(member.node.status().membership.learners).toEqual([member.node.id])
@@ -171,8 +171,9 @@ test('startup waits for both the log lock and the store lock', async () => {
   expect(await listKeys(server)).toEqual(['a', 'b'])
 })
 
-longTest(
+test(
   'with waitForMajority disabled, a member serves local reads without a quorum and publishes its address later',
+  LONG,
   async () => {
     const founders = await freeAddresses(2)
     const locations = [await newDirectory(), await newDirectory()]
@@ -210,7 +211,7 @@ test('rejects invalid options and a standalone server data directory', async () 
   await expect(startEmbedded({ location })).rejects.toThrow('data directory of a server')
 })
 
-longTest('reports the lowest limits across all members, including stopped members', async () => {
+test('reports the lowest limits across all members, including stopped members', LONG, async () => {
   const founders = await freeAddresses(2)
   const common = { founders, ...REAL_TICKS, secret: 's'.repeat(32) }
   const locations = [await newDirectory(), await newDirectory()] as const

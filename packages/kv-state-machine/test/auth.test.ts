@@ -1,5 +1,5 @@
 import { CodecError } from '@coracle/raft-core/codec'
-import { longTest } from '@coracle/tooling-vitest/long'
+import { LONG } from '@coracle/tooling-vitest/long'
 import * as fc from 'fast-check'
 import { describe, expect, test } from 'vitest'
 import {
@@ -246,7 +246,7 @@ describe('snapshots and hashes', () => {
     expect(codeOf(applyAs(machine, 'ann', { type: 'put', request: put('k1') }))).toBeNull()
   })
 
-  longTest('a large snapshot is not affected by later changes to users and roles', async () => {
+  test('a large snapshot is not affected by later changes to users and roles', LONG, async () => {
     const machine = storeWithAuth(['read', 'k'])
     for (let at = 0; at < 1500; at++)
       manageAll(machine, userAdd(`user${at}`), grant('r', 'write', `some/longer/key/${at}`))

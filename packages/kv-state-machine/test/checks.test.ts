@@ -1,4 +1,4 @@
-import { longTest } from '@coracle/tooling-vitest/long'
+import { LONG } from '@coracle/tooling-vitest/long'
 import { describe, expect, test } from 'vitest'
 import {
   checkDeleteRange,
@@ -139,7 +139,7 @@ describe('duplicate keys', () => {
   })
 })
 
-longTest('validating a large transaction does not take quadratic time', () => {
+test('validating a large transaction does not take quadratic time', LONG, () => {
   const keys = Array.from({ length: 100_000 }, (_, at) => `k${at}`)
   const success = keys.map((key, at) => (at % 2 === 0 ? op.put(key, '') : op.del(key)))
   const options = { maxOps: keys.length + 1 }

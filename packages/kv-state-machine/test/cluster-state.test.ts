@@ -1,5 +1,5 @@
 import { CodecError } from '@coracle/raft-core/codec'
-import { longTest, scaled } from '@coracle/tooling-vitest/long'
+import { LONG, scaled } from '@coracle/tooling-vitest/long'
 import { describe, expect, test } from 'vitest'
 import {
   type Alarm,
@@ -198,7 +198,7 @@ describe('new-cluster command', () => {
   })
 })
 
-longTest('defragmentation frees memory and does not change readable data', async () => {
+test('defragmentation frees memory and does not change readable data', LONG, async () => {
   const machine = kvStateMachine({ sweepAtOnce: 0, sweepPerCommand: 1 })
   const value = 'x'.repeat(1_000)
   for (let round = 0; round < 3; round++)

@@ -1,5 +1,5 @@
 import { systemEnvironment } from '@coracle/raft-core'
-import { longTest } from '@coracle/tooling-vitest/long'
+import { LONG } from '@coracle/tooling-vitest/long'
 import { expect, test } from 'vitest'
 import { type KvStateMachine, kvStateMachine } from '../src/index.ts'
 import { applyCompact, applyDelete, applyPut, bytes, text } from './requests.ts'
@@ -31,7 +31,7 @@ test('usage() reports current data and history separately, and excludes compacte
   expect(await usageOf(machine, '/')).toEqual(['/a/ 2 2+0', '/a 1 1+0'])
 })
 
-longTest('usage() is not affected by concurrent writes', async () => {
+test('usage() is not affected by concurrent writes', LONG, async () => {
   const machine = kvStateMachine()
   for (let i = 0; i < 9_000; i++) applyPut(machine, `k${i}`, i === 17 ? VALUE : '')
   const usage = inspect(machine).usage(bytes(''), 1, WANTED)

@@ -2,7 +2,7 @@ import { getEventListeners, once } from 'node:events'
 import { inspect } from 'node:util'
 import { RaftError } from '@coracle/raft-core'
 import { until, virtualWorld } from '@coracle/test-clock'
-import { longTest } from '@coracle/tooling-vitest/long'
+import { LONG } from '@coracle/tooling-vitest/long'
 import { describe, expect, onTestFinished, test, vi } from 'vitest'
 import {
   KvError,
@@ -290,23 +290,27 @@ describe('a mirror', () => {
     expect(warn).not.toHaveBeenCalled()
   })
 
-  longTest('never shows part of a revision that takes several event-loop iterations', async () => {
-    const { kv } = await startCluster()
-    const keys = Array.from({ length: 700 }, (_, n) => `${n}`)
-    for (const group of 'abc')
-      await putAll(
-        kv,
-        keys.map((key) => group + key),
-      )
-    const mirror = await kv.mirror({ prefix: '' })
-    const sizes = new Set<number>()
-    const deleted = kv.delete({ prefix: '' })
-    while (mirror.pairs.size > 0) {
-      sizes.add(mirror.pairs.size)
-      await new Promise<void>((resolve) => virtualWorld().environment.schedule(resolve))
-    }
-    expect([...sizes, mirror.revision]).toEqual([2_100, (await deleted).revision])
-  })
+  test(
+    'never shows part of a revision that takes several event-loop iterations',
+    LONG,
+    async () => {
+      const { kv } = await startCluster()
+      const keys = Array.from({ length: 700 }, (_, n) => `${n}`)
+      for (const group of 'abc')
+        await putAll(
+          kv,
+          keys.map((key) => group + key),
+        )
+      const mirror = await kv.mirror({ prefix: '' })
+      const sizes = new Set<number>()
+      const deleted = kv.delete({ prefix: '' })
+      while (mirror.pairs.size > 0) {
+        sizes.add(mirror.pairs.size)
+        await new Promise<void>((resolve) => virtualWorld().environment.schedule(resolve))
+      }
+      expect([...sizes, mirror.revision]).toEqual([2_100, (await deleted).revision])
+    },
+  )
 
   test('reports the difference after its history was compacted', async () => {
     const { id, kv, leader, network, isolate } = await startCluster(SHORT_HISTORY)
@@ -478,7 +482,7 @@ describe('watches', () => {
     expect(() => kv.watch('key')).toThrow('the store is closed')
   })
 
-  longTest('a bulk delete is delivered over several event-loop iterations', async () => {
+  test('a bulk delete is delivered over several event-loop iterations', LONG, async () => {
     const { kv } = await startCluster()
     for (let n = 0; n < 5; n++)
       await putAll(

@@ -1,7 +1,7 @@
 import { inspect } from 'node:util'
 import { memoryStateFiles } from '@coracle/raft-core'
 import { until, virtualWorld } from '@coracle/test-clock'
-import { longTest } from '@coracle/tooling-vitest/long'
+import { LONG } from '@coracle/tooling-vitest/long'
 import { describe, expect, test, vi } from 'vitest'
 import { durableKvStateMachine, encodeCommand, type KvEvent, type KvStore } from '../src/index.ts'
 import { startCluster } from './kv-cluster.ts'
@@ -325,7 +325,7 @@ describe('reads and writes', () => {
     expect(blockingApply).not.toHaveBeenCalled()
   })
 
-  longTest('compaction still runs while writes are being rejected due to overload', async () => {
+  test('compaction still runs while writes are being rejected due to overload', LONG, async () => {
     const { leader, network } = await startCluster({ ...SHORT_HISTORY, maxPendingProposals: 1 })
     network.delay({ minMs: 20, maxMs: 20 })
     for (let count = 0; count < 100; count++) {

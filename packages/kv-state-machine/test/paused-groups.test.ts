@@ -2,7 +2,7 @@
 import { bootstrapMembership, type Environment, sharedTransport } from '@coracle/raft-core'
 import { memoryStorage } from '@coracle/storage-memory'
 import { until, virtualWorld } from '@coracle/test-clock'
-import { longTest } from '@coracle/tooling-vitest/long'
+import { LONG } from '@coracle/tooling-vitest/long'
 import { memoryNetwork } from '@coracle/transport-memory'
 import { expect, onTestFinished, test } from 'vitest'
 import { kvStateMachine, startKvStore } from '../src/index.ts'
@@ -95,7 +95,7 @@ test('a lease expires without any request after a paused group has lost its lead
   for (const { stateMachine } of followers) expect(stateMachine.leases()).toEqual([])
 })
 
-longTest('a lease that is kept alive outlasts the pauses between its renewals', async () => {
+test('a lease that is kept alive outlasts the pauses between its renewals', LONG, async () => {
   const { leader, followers, clock, paused } = await startPaused()
   await using lease = await followers[0]!.kv.lease(15)
   await paused()

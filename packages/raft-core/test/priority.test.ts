@@ -1,4 +1,4 @@
-import { longTest } from '@coracle/tooling-vitest/long'
+import { LONG } from '@coracle/tooling-vitest/long'
 import { describe, expect, test } from 'vitest'
 import { resolveOptions } from '../src/options.ts'
 import type { NodeId } from '../src/types.ts'
@@ -190,7 +190,7 @@ describe('leadership transfer backoff', () => {
     return ticksUntilLeader(cluster, 'a') / T
   }
 
-  longTest('leadership transfers to a crash-looping node back off exponentially', () => {
+  test('leadership transfers to a crash-looping node back off exponentially', LONG, () => {
     const cluster = ledByA({ a: 2, b: 1, c: 1 })
     const waits = Array.from({ length: 8 }, () => crashAndReturn(cluster))
     expect(waits).toEqual([5, 10, 20, 40, 80, 160, 320, 320])
@@ -198,7 +198,7 @@ describe('leadership transfer backoff', () => {
     expect(crashAndReturn(cluster)).toBe(5)
   })
 
-  longTest('the backoff resets after the target node has been down for a long time', () => {
+  test('the backoff resets after the target node has been down for a long time', LONG, () => {
     const cluster = ledByA({ a: 2, b: 1, c: 1 })
     crashAndReturn(cluster)
     cluster.crash('a')

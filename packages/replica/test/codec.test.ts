@@ -1,5 +1,5 @@
 import { runInNewContext } from 'node:vm'
-import { longTest } from '@coracle/tooling-vitest/long'
+import { LONG } from '@coracle/tooling-vitest/long'
 import * as fc from 'fast-check'
 import { expect, test } from 'vitest'
 import { clone } from '../src/codec/clone.ts'
@@ -68,7 +68,7 @@ test('the codec round-trips arbitrary values', () => {
   )
 })
 
-longTest('encodes deeply nested values and values from another VM context', () => {
+test('encodes deeply nested values and values from another VM context', LONG, () => {
   let list = {}
   const end = list
   for (let length = 0; length < 30_000; length++) list = { list }
@@ -112,7 +112,7 @@ test('encode() preserves null prototypes only when requested', () => {
   }
 })
 
-longTest('encodes and decodes a large value incrementally', () => {
+test('encodes and decodes a large value incrementally', LONG, () => {
   const inSlices = <Value>(work: Work<Value>): Value => {
     for (let slicer = 0; slicer < 10; slicer++) expect(work.next().done).toBe(false)
     return finish(work)

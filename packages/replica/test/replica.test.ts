@@ -1,6 +1,6 @@
 import { memoryStorage } from '@coracle/storage-memory'
 import { eventually } from '@coracle/test-clock'
-import { longTest } from '@coracle/tooling-vitest/long'
+import { LONG } from '@coracle/tooling-vitest/long'
 import { expect, test } from 'vitest'
 import { defineMachine, type ReplicaOptions, startReplica } from '../src/index.ts'
 import { alarmOf, clusterOf, counter, directory, start } from './support.ts'
@@ -237,7 +237,7 @@ test('onDivergence controls whether a diverged replica stops or raises an alarm'
   expect(await a!.commands.add(1)).toBe(2)
 })
 
-longTest("diverged replicas adopt the leader's state if no majority agrees", async () => {
+test("diverged replicas adopt the leader's state if no majority agrees", LONG, async () => {
   const run = clusterOf(['a', 'b'])
   const replicas = await Promise.all([run('a', box), run('b', box)])
   await replicas[0].commands.roll()

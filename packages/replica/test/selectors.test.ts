@@ -2,7 +2,7 @@ import assert from 'node:assert/strict'
 import { isDeepStrictEqual, types } from 'node:util'
 import { memoryStorage } from '@coracle/storage-memory'
 import { virtualTime } from '@coracle/test-clock'
-import { longTest } from '@coracle/tooling-vitest/long'
+import { LONG } from '@coracle/tooling-vitest/long'
 import { expect, test } from 'vitest'
 import { pack, unpack } from '../src/codec/packed.ts'
 import { defineMachine } from '../src/index.ts'
@@ -127,7 +127,7 @@ test('reruns a selector without the read-only proxy if the proxy causes an error
   expect(runs).toBe(4)
 })
 
-longTest('object identity is preserved when a selector scans a large array', () => {
+test('object identity is preserved when a selector scans a large array', LONG, () => {
   const owners = [{}, {}]
   const items = Array.from({ length: 20_000 }, (_, at) => ({ owner: owners[at % 2] }))
   const state = { first: owners[0], last: owners[1], items }
@@ -140,7 +140,7 @@ longTest('object identity is preserved when a selector scans a large array', () 
   expect(value).toEqual([10_000, 10_000])
 })
 
-longTest('yields to the event loop while migrating the state for a read', async () => {
+test('yields to the event loop while migrating the state for a read', LONG, async () => {
   const previous = defineMachine({
     initial: () => ({ items: Array.from({ length: 20_000 }, () => 0) }),
     commands: { add: ({ state }) => state.items.push(0) },

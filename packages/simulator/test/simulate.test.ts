@@ -1,4 +1,4 @@
-import { longTest } from '@coracle/tooling-vitest/long'
+import { LONG } from '@coracle/tooling-vitest/long'
 import { beforeAll, expect, test } from 'vitest'
 import { type Report, simulate } from '../src/index.ts'
 
@@ -14,7 +14,7 @@ test('after a permanent quorum loss, one survivor is recovered as a new cluster'
   expect(violation).toBeNull()
 })
 
-longTest('is deterministic for a given seed', async () => {
+test('is deterministic for a given seed', LONG, async () => {
   expect(await simulate({ seed: 1 })).toEqual(report)
 })
 

@@ -1,9 +1,9 @@
 import { storageConformance } from '@coracle/raft-core/conformance'
-import { longDescribe } from '@coracle/tooling-vitest/long'
+import { LONG } from '@coracle/tooling-vitest/long'
 import { describe, test } from 'vitest'
 import { memoryDisk } from '../src/index.ts'
 
-longDescribe('a memory disk with immediate sync', () => {
+describe('a memory disk with immediate sync', LONG, () => {
   storageConformance({
     test,
     createDisk: async () => memoryDisk(),

@@ -2,7 +2,7 @@ import type { OpenSnapshot } from '@coracle/raft-core'
 import { encodeMessage } from '@coracle/raft-core/codec'
 import { refusals, expectReachable } from '@coracle/test-transport'
 import { startSlowProxy, until } from '@coracle/tooling-test-support'
-import { longTest, sample } from '@coracle/tooling-vitest/long'
+import { LONG, sample } from '@coracle/tooling-vitest/long'
 import {
   Client,
   credentials,
@@ -150,7 +150,7 @@ describe('malformed input', () => {
   const samples = (count: number): Uint8Array[][] =>
     fc.sample(fc.array(piece, { minLength: 1, maxLength: 5 }), count)
 
-  longTest('closes connections that send random bytes, without throwing', async () => {
+  test('closes connections that send random bytes, without throwing', LONG, async () => {
     const node = await startNode('b', { keepaliveMs: 50 })
     await Promise.all(
       samples(100).map(async (pieces, at) => {

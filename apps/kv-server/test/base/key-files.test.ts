@@ -6,7 +6,7 @@ import { readFileSync } from 'node:fs'
 import { setImmediate } from 'node:timers/promises'
 import { AsnConvert } from '@peculiar/asn1-schema'
 import { Certificate, CertificateList } from '@peculiar/asn1-x509'
-import { longTest } from '@coracle/tooling-vitest/long'
+import { LONG } from '@coracle/tooling-vitest/long'
 import { afterAll, beforeAll, describe, expect, test } from 'vitest'
 import { readAuthorities, readPair, readRevoked } from '../../src/base/certificates/files.ts'
 import { extractEntries } from '../../src/base/certificates/revoked-entries.ts'
@@ -95,7 +95,7 @@ test('reads every revocation list in a file, and rejects a truncated one', async
   await expect(read(list.slice(0, 100), list)).rejects.toThrow(/list 1 in .* is invalid/)
 })
 
-longTest('reads a long revocation list without blocking the event loop', async () => {
+test('reads a long revocation list without blocking the event loop', LONG, async () => {
   const others = Array.from({ length: 5_000 }, () => files)
   const [lost, kept] = [authority.issue({ as: 'lost' }), authority.issue({ as: 'kept' })]
   const der = derOf(readFileSync(authority.revoke('long.pem', [...others, lost]), 'utf8'))

@@ -5,7 +5,7 @@ import { mkdtemp, rm } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { freePorts, until } from '@coracle/tooling-test-support'
-import { longTest, sample } from '@coracle/tooling-vitest/long'
+import { LONG, sample } from '@coracle/tooling-vitest/long'
 import { afterEach, beforeEach, expect, test } from 'vitest'
 import { type LogLine, startMember } from '../../src/tools/processes/index.ts'
 import { directClient } from '../support/direct-client.ts'
@@ -60,7 +60,7 @@ test('a member can be configured with environment variables only', async () => {
   expect(messages.at(-1)).toBe('stopped')
 })
 
-longTest('a blocked log output does not block the member', async () => {
+test('a blocked log output does not block the member', LONG, async () => {
   // Generate about 500 KB of warnings about unknown variables, which is enough to fill the stderr
   // pipe.
   for (let i = 0; i < 1_500; i++) env[`ETCD_${'X'.repeat(300)}${i}`] = '1'
@@ -96,7 +96,7 @@ test.each(sample(['before startup', 'after startup'], 1))(
   },
 )
 
-longTest('logs in console format and filters by level', async () => {
+test('logs in console format and filters by level', LONG, async () => {
   const member = spawn(
     process.execPath,
     [builtProgram('main'), '--log-format=console', '--log-level=warn'],

@@ -4,7 +4,7 @@ import { connect } from 'node:net'
 import { PassThrough } from 'node:stream'
 import { METHODS } from '@coracle/etcd-protocol'
 import { eventually } from '@coracle/tooling-test-support'
-import { longTest } from '@coracle/tooling-vitest/long'
+import { LONG } from '@coracle/tooling-vitest/long'
 import { afterAll, beforeAll, describe, expect, test } from 'vitest'
 import { type Exchange, HttpDuplexCall } from '../../src/server/gateway/http-call.ts'
 import { messageTooLarge } from '../../src/server/gateway/http-errors.ts'
@@ -137,7 +137,7 @@ describe('error responses', () => {
     expect(JSON.parse(answer.body)).toMatchObject({ code: 12, message: 'Method Not Allowed' })
   })
 
-  longTest('rejects a body that exceeds the etcd or gRPC size limit', async () => {
+  test('rejects a body that exceeds the etcd or gRPC size limit', LONG, async () => {
     // Just above the limit. Unread data would cause a reset, on which Windows discards the response.
     const key = 'A'.repeat(4 << 20)
     for (const [path, body] of [
@@ -317,7 +317,7 @@ describe('no client can crash the server', () => {
     await expect.poll(() => harness.stateMachine.watchCounts().streams).toBe(0)
   })
 
-  longTest('bounds memory usage for a client that stops reading', async () => {
+  test('bounds memory usage for a client that stops reading', LONG, async () => {
     await using small = await startHarness({ limits: { maxWatchQueueBytes: 10_000 } })
     const [host = '', port = ''] = small.address.split(':')
     const socket = connect(Number(port), host)

@@ -1,7 +1,7 @@
 import { once } from 'node:events'
 import { METHODS } from '@coracle/etcd-protocol'
 import { seededRandom } from '@coracle/raft-core/conformance'
-import { longTest } from '@coracle/tooling-vitest/long'
+import { LONG } from '@coracle/tooling-vitest/long'
 import { afterAll, beforeAll, describe, expect, test } from 'vitest'
 import { type Harness, MEMBER_ID, wireId, startHarness, text } from '../support/harness.ts'
 
@@ -190,7 +190,7 @@ describe('malformed requests', () => {
     await expect(txn).rejects.toMatchObject({ code: 13 })
   })
 
-  longTest('random bytes never crash the server', async () => {
+  test('random bytes never crash the server', LONG, async () => {
     const random = seededRandom(1)
     const methods = ['KV/Put', 'KV/Range', 'KV/Txn', 'KV/DeleteRange', 'KV/Compact']
     for (let round = 0; round < 300; round++) {

@@ -1,5 +1,5 @@
 /** Tests the polls and comparisons that a host makes without a request. */
-import { longTest } from '@coracle/tooling-vitest/long'
+import { LONG } from '@coracle/tooling-vitest/long'
 import { describe, expect, test } from 'vitest'
 import { pass, until } from '../shared-transport/network.ts'
 import { read } from '../support/messages.ts'
@@ -50,7 +50,7 @@ describe('unloaded replicas that have missed a write catch up', () => {
     return { hosts, start, behind }
   }
 
-  longTest('although their names do not fit into one message', async () => {
+  test('although their names do not fit into one message', LONG, async () => {
     const names = Array.from({ length: 20 }, (_, at) => `${at}`.padEnd(250, '-'))
     const maxMessageBytes = 4_096
     const { hosts, start, behind } = await missWrites(names, { maxMessageBytes })

@@ -1,4 +1,4 @@
-import { longTest } from '@coracle/tooling-vitest/long'
+import { LONG } from '@coracle/tooling-vitest/long'
 import { describe, expect, test } from 'vitest'
 import { encodePacket, envelope, Kind } from '../../src/shared-transport/packets.ts'
 import { bootstrapMembership, sharedTransport, startNode } from '../../src/index.ts'
@@ -171,8 +171,9 @@ describe('create', () => {
     expect(await hosts.read('c', 'room')).toEqual([])
   })
 
-  longTest(
+  test(
     'after a long partition, promptly skips the generation of a failed restore',
+    LONG,
     async () => {
       const hosts = await Hosts.start('abc')
       await expect(hosts.at('a').restore('room', (async function* () {})())).rejects.toThrow(
@@ -220,7 +221,7 @@ describe('create', () => {
     expect(await hosts.read('c', 'room')).toEqual(['first'])
   })
 
-  longTest('spreads the leaders, and returns them after a restart', async () => {
+  test('spreads the leaders, and returns them after a restart', LONG, async () => {
     const hosts = await Hosts.start('abc')
     for (let group = 0; group < 30; group++) await hosts.at('a').create(`${group}`, ABC)
     const leading = () => ABC.map((id) => hosts.at(id).status().leading)
@@ -566,15 +567,19 @@ test.each([
   expect(await hosts.read('a', 'room')).toEqual(['first'])
 })
 
-longTest('a restarted host serves a requested group before it has started the others', async () => {
-  const hosts = await Hosts.start('a')
-  for (let group = 0; group < 100; group++) await hosts.at('a').create(`${group}`, ['a'])
-  await hosts.stop('a')
-  const host = await hosts.start('a')
-  await hosts.write('a', '99', 'x')
-  expect(host.status().starting).toBeGreaterThan(50)
-  await until(() => host.status().leading === 100)
-})
+test(
+  'a restarted host serves a requested group before it has started the others',
+  LONG,
+  async () => {
+    const hosts = await Hosts.start('a')
+    for (let group = 0; group < 100; group++) await hosts.at('a').create(`${group}`, ['a'])
+    await hosts.stop('a')
+    const host = await hosts.start('a')
+    await hosts.write('a', '99', 'x')
+    expect(host.status().starting).toBeGreaterThan(50)
+    await until(() => host.status().leading === 100)
+  },
+)
 
 describe('with a process that has no host', () => {
   async function startMixed() {

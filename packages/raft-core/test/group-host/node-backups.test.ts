@@ -1,4 +1,4 @@
-import { longTest } from '@coracle/tooling-vitest/long'
+import { LONG } from '@coracle/tooling-vitest/long'
 import { expect, test } from 'vitest'
 import { restoreNode, type RunningNode, startNode } from '../../src/index.ts'
 import { Network, pass, virtualTime } from '../shared-transport/network.ts'
@@ -60,7 +60,7 @@ test('an aborted backup releases its group, even if its reader never returns', a
   expect(host.status().unloaded).toBe(1)
 })
 
-longTest('an idle group cancels a stalled backup of a replaced snapshot', async () => {
+test('an idle group cancels a stalled backup of a replaced snapshot', LONG, async () => {
   const { host, node } = await startUnloadingRoom()
   const rest = await begin(node.backup())
   await node.propose(text('second'))

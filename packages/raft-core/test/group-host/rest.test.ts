@@ -1,5 +1,5 @@
 /** Without requests, background work ends. Every group is then complete, or the status names it. */
-import { longDescribe, longTest, sample } from '@coracle/tooling-vitest/long'
+import { LONG, sample } from '@coracle/tooling-vitest/long'
 import { describe, expect, test } from 'vitest'
 import type { GroupHostOptions } from '../../src/group-host/index.ts'
 import { formatMetrics } from '../../src/index.ts'
@@ -53,7 +53,7 @@ const commandsOn = (hosts: Hosts, id: string, name: string) =>
     .groups.get(name)
     ?.disk?.entries.filter(({ type }) => type === 'command').length
 
-longDescribe('the members stop loading each other', () => {
+describe('the members stop loading each other', LONG, () => {
   test.each(sample([3_000, 70_000]))('if a load takes %i ms', async (delayMs) => {
     const { hosts, loads, expectRest } = await startGroups(['room'])
     loads.delayMs = () => delayMs
@@ -180,7 +180,7 @@ describe('if a member has another group of the same name', () => {
     expect(await hosts.read('c', 'room')).toEqual(['first'])
   })
 
-  longTest('it joins without a request once its own group has moved away', async () => {
+  test('it joins without a request once its own group has moved away', LONG, async () => {
     const { hosts } = await startConflict('c~1', {}, [...ABC, 'd'])
     await hosts.at('c').move('room', { from: 'c', to: 'd' })
     await pass(5_000)
@@ -189,14 +189,18 @@ describe('if a member has another group of the same name', () => {
   })
 })
 
-longTest('a member whose starts hang does not take the slots of the other processes', async () => {
-  const names = Array.from({ length: 12 }, (_, at) => `${at}`)
-  const { hosts, loads } = await startGroups(names, { ...UNLOAD, maxLoadedGroups: 1 })
-  loads.delayMs = (id) => (id === 'c' ? 60_000 : 0)
-  for (const name of names) await hosts.write('a', name, 'second')
-  await pass(5_000)
-  expect(hosts.at('b').status().unloaded).toBeGreaterThan(names.length / 2)
-})
+test(
+  'a member whose starts hang does not take the slots of the other processes',
+  LONG,
+  async () => {
+    const names = Array.from({ length: 12 }, (_, at) => `${at}`)
+    const { hosts, loads } = await startGroups(names, { ...UNLOAD, maxLoadedGroups: 1 })
+    loads.delayMs = (id) => (id === 'c' ? 60_000 : 0)
+    for (const name of names) await hosts.write('a', name, 'second')
+    await pass(5_000)
+    expect(hosts.at('b').status().unloaded).toBeGreaterThan(names.length / 2)
+  },
+)
 
 test('recover waits for a survivor that loads slowly', async () => {
   const { hosts, loads } = await startGroups(['room'])
@@ -224,7 +228,7 @@ test('a new replica catches up if it can start only after the others were unload
   expect(commandsOn(hosts, 'c', 'room')).toBe(1)
 })
 
-longDescribe('the status names an unloaded group', () => {
+describe('the status names an unloaded group', LONG, () => {
   test('as degraded without a member, and as leaderless without a majority', async () => {
     const { hosts, expectRest } = await startGroups(['room'])
     await hosts.stop('c')
@@ -260,8 +264,9 @@ longDescribe('the status names an unloaded group', () => {
 })
 
 describe('a rebuild', () => {
-  longTest(
+  test(
     'starts although the only intact replica is unloaded, and rests while a process is down',
+    LONG,
     async () => {
       const { hosts, loads, launch, expectRest, isReady } = await startGroups(['room'])
       await hosts.stop('bc')
@@ -460,22 +465,26 @@ describe('with members that load slowly', () => {
     await expectRest()
   })
 
-  longTest('many empty replicas learn of their removal without flooding the members', async () => {
-    const names = Array.from({ length: 100 }, (_, index) => `room-${index}`)
-    const { hosts } = await returnAfterRemoval(names)
-    const { sent } = hosts.network
-    const countPolls = (): number =>
-      sent.flatMap((message) =>
-        message.from === 'c' && message.to === 'a' && 'groups' in message
-          ? (read(message.groups).match(/"exchange"/g) ?? [])
-          : [],
-      ).length
-    sent.length = 0
-    await until(() => countPolls() > 0)
-    await pass(10_000)
-    // If every replica polled throughout the load, each would send about 17 requests.
-    expect(countPolls()).toBeLessThan(14 * names.length)
-    await pass(120_000)
-    expect(names.filter((name) => hosts.storing(name) !== 'ab')).toEqual([])
-  })
+  test(
+    'many empty replicas learn of their removal without flooding the members',
+    LONG,
+    async () => {
+      const names = Array.from({ length: 100 }, (_, index) => `room-${index}`)
+      const { hosts } = await returnAfterRemoval(names)
+      const { sent } = hosts.network
+      const countPolls = (): number =>
+        sent.flatMap((message) =>
+          message.from === 'c' && message.to === 'a' && 'groups' in message
+            ? (read(message.groups).match(/"exchange"/g) ?? [])
+            : [],
+        ).length
+      sent.length = 0
+      await until(() => countPolls() > 0)
+      await pass(10_000)
+      // If every replica polled throughout the load, each would send about 17 requests.
+      expect(countPolls()).toBeLessThan(14 * names.length)
+      await pass(120_000)
+      expect(names.filter((name) => hosts.storing(name) !== 'ab')).toEqual([])
+    },
+  )
 })

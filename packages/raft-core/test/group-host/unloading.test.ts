@@ -1,4 +1,4 @@
-import { longTest, sample } from '@coracle/tooling-vitest/long'
+import { LONG, sample } from '@coracle/tooling-vitest/long'
 import { describe, expect, test } from 'vitest'
 import { decodePackets, Kind } from '../../src/shared-transport/packets.ts'
 import type { GroupHostOptions } from '../../src/group-host/index.ts'
@@ -51,20 +51,25 @@ test('an idle group is unloaded, and a request on any member loads it quickly', 
   expect(await hosts.read('a', 'room')).toEqual(['first', ...ABC])
 })
 
-longTest('an unloaded group does not start after a restart, a failure or a partition', async () => {
-  const { hosts, starts, restart } = await startUnloaded()
-  await restart('abc')
-  await pass(5_000)
-  for (const id of ABC) await hosts.stop(id).then(() => pass(5_000).then(() => restart(id)))
-  hosts.network.partition('a')
-  await pass(5_000)
-  hosts.network.heal()
-  await pass(70_000)
-  expect(starts).toEqual([])
-})
+test(
+  'an unloaded group does not start after a restart, a failure or a partition',
+  LONG,
+  async () => {
+    const { hosts, starts, restart } = await startUnloaded()
+    await restart('abc')
+    await pass(5_000)
+    for (const id of ABC) await hosts.stop(id).then(() => pass(5_000).then(() => restart(id)))
+    hosts.network.partition('a')
+    await pass(5_000)
+    hosts.network.heal()
+    await pass(70_000)
+    expect(starts).toEqual([])
+  },
+)
 
-longTest(
+test(
   'the status counts an unloaded group that lacks a member, but not a routine load',
+  LONG,
   async () => {
     const { hosts, loaded } = await startUnloaded()
     const problems = (id: string): number => {
@@ -109,7 +114,7 @@ test('a call on an unloaded node has no effect, and says to call get', async () 
   expect([await node.stopped, await hosts.read('b', 'room')]).toEqual([null, ['first']])
 })
 
-longTest('a held replica serves after the other members were unloaded', async () => {
+test('a held replica serves after the other members were unloaded', LONG, async () => {
   const { hosts, loaded } = await startUnloaded()
   for (const id of ABC) {
     using held = (await hosts.at(id).hold('room'))!
@@ -166,7 +171,7 @@ test('a replica with uncommitted entries is unloaded without a quorum, and commi
   await until(() => ABC.every(isCommitted))
 })
 
-longTest('the polls of a member without a quorum do not keep loading the others', async () => {
+test('the polls of a member without a quorum do not keep loading the others', LONG, async () => {
   const { hosts, starts } = await startUnloaded('abcde')
   await hosts.at('a').move('room', { members: ['a', 'b', 'c', 'd', 'e'] })
   await pass(20_000)
@@ -310,8 +315,9 @@ test('a host that has missed the call `positions` does not load its groups for t
   expect(starts).toEqual([])
 })
 
-longTest(
+test(
   'a replica whose other members were retired finds its group on other processes',
+  LONG,
   async () => {
     const { hosts, restart } = await startUnloaded('abcde')
     await hosts.stop('c')
@@ -325,7 +331,7 @@ longTest(
   },
 )
 
-longTest('the log that a load replays does not grow with the number of loads', async () => {
+test('the log that a load replays does not grow with the number of loads', LONG, async () => {
   const { hosts, loaded } = await startUnloaded()
   for (let cycle = 0; cycle < 40; cycle++) {
     await hosts.read('a', 'room')
@@ -356,7 +362,7 @@ describe('maxLoadedGroups', () => {
     return { hosts, running }
   }
 
-  longTest('bounds concurrent requests, and a backup of every group', async () => {
+  test('bounds concurrent requests, and a backup of every group', LONG, async () => {
     const { hosts, running } = await startLimited()
     await Promise.all(NAMES.map((name) => hosts.write('a', name, name)))
     for (const name of hosts.at('a').list()) {
@@ -404,7 +410,7 @@ describe('maxLoadedGroups', () => {
     expect(outcomes.map(({ status }) => status)).toEqual(NAMES.map(() => 'fulfilled'))
   })
 
-  longTest('limits the rate at which moves load groups', async () => {
+  test('limits the rate at which moves load groups', LONG, async () => {
     const hosts = await Hosts.start('abcd', { ...UNLOAD, maxPacedGroups: 1 })
     const names = Array.from({ length: 12 }, (_, at) => `${at}`)
     for (const name of names) await hosts.at('a').create(name, ABC)
@@ -420,21 +426,25 @@ test.each([{ unloadAfterMs: 999 }, { maxLoadedGroups: 0 }])('%o is rejected', as
   await expect(new Hosts(['a']).start('a', options)).rejects.toThrow(RangeError)
 })
 
-longTest('the status shows a replica that is loaded before its position was compared', async () => {
-  const { hosts, launch } = await startUnloaded()
-  await hosts.stop('c')
-  await hosts.write('a', 'room', 'missed')
-  await launch('c', {
-    ...UNLOAD,
-    start: (group, name) => pass(800).then(() => startRoom(group, name)),
-  })
-  const loading = hosts.at('c').get('room')
-  await until(() =>
-    hosts
-      .at('c')
-      .status()
-      .peers.every(({ state }) => state === 'up'),
-  )
-  expect(hosts.at('c').status().starting).toBe(1)
-  await loading
-})
+test(
+  'the status shows a replica that is loaded before its position was compared',
+  LONG,
+  async () => {
+    const { hosts, launch } = await startUnloaded()
+    await hosts.stop('c')
+    await hosts.write('a', 'room', 'missed')
+    await launch('c', {
+      ...UNLOAD,
+      start: (group, name) => pass(800).then(() => startRoom(group, name)),
+    })
+    const loading = hosts.at('c').get('room')
+    await until(() =>
+      hosts
+        .at('c')
+        .status()
+        .peers.every(({ state }) => state === 'up'),
+    )
+    expect(hosts.at('c').status().starting).toBe(1)
+    await loading
+  },
+)

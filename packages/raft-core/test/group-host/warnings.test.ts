@@ -1,4 +1,4 @@
-import { longTest } from '@coracle/tooling-vitest/long'
+import { LONG } from '@coracle/tooling-vitest/long'
 import { expect, test } from 'vitest'
 import { pass } from '../shared-transport/network.ts'
 import { Hosts } from './hosts.ts'
@@ -21,7 +21,7 @@ test('a host reports each failed group once, and at most ten in a minute', async
   expect(hosts.warnings).toHaveLength(11)
 })
 
-longTest('a replica whose apply hangs warns although its group is paused', async () => {
+test('a replica whose apply hangs warns although its group is paused', LONG, async () => {
   const hosts = await Hosts.startWithRoom('abc', ['a', 'b', 'c'], 30_000)
   const rooms = await Promise.all(['a', 'b'].map((id) => hosts.at(id).get('room')))
   const { node, machine } = rooms.find((room) => room!.node.status().role === 'follower')!

@@ -1,4 +1,4 @@
-import { longTest, sample } from '@coracle/tooling-vitest/long'
+import { LONG, sample } from '@coracle/tooling-vitest/long'
 import { describe, expect, test } from 'vitest'
 import type { Command } from '../../src/contracts/state-machine.ts'
 import type { AppendEntries } from '../../src/messages.ts'
@@ -248,7 +248,7 @@ test.each([
   expect(countOf(outcomes, 'done')).toBe(30)
 })
 
-longTest('an overloaded leader serves at the pace of the disks', async () => {
+test('an overloaded leader serves at the pace of the disks', LONG, async () => {
   await using world = await World.of(['a'])
   world.tickMs = 100
   const { node, storage } = world.at('a')
@@ -346,8 +346,9 @@ describe('with a state machine that applies five commands per tick', () => {
     expect(statusOf(world, 'a').isBacklogged).toBeUndefined()
   })
 
-  longTest(
+  test(
     'an overloaded leader serves at that rate, and the other proposals have no effect',
+    LONG,
     async () => {
       await using world = await start(IDS)
       const { a } = await run(world, 3 * TIMEOUT_TICKS, { a: 4 * PER_TICK })
@@ -358,7 +359,7 @@ describe('with a state machine that applies five commands per tick', () => {
     },
   )
 
-  longTest("the leader's own proposals do not starve forwarded or urgent ones", async () => {
+  test("the leader's own proposals do not starve forwarded or urgent ones", LONG, async () => {
     await using world = await start(IDS)
     const { b } = await run(world, 2 * TIMEOUT_TICKS, { a: 4 * PER_TICK, b: 1 })
     expect(countOf(b, 'failed')).toBe(0)
@@ -381,7 +382,7 @@ describe('with a state machine that applies five commands per tick', () => {
     expect(countOf((await run(world, 1, { a: 1 })).a, 'done')).toBe(1)
   })
 
-  longTest('a full majority sets the pace, and few proposals time out', async () => {
+  test('a full majority sets the pace, and few proposals time out', LONG, async () => {
     await using world = await start(['b', 'c'], { maxUnappliedBytes: 100_000 })
     const { a } = await run(world, 6 * TIMEOUT_TICKS, { a: 2 * PER_TICK })
     const codes = a.map((outcome) => (outcome.error() as { code?: string })?.code)
@@ -444,8 +445,9 @@ describe('with a state machine that applies five commands per tick', () => {
     expect(countOf(b, 'done')).toBe(b.length)
   })
 
-  longTest(
+  test(
     'a backlog that lasts for a minute causes one warning, and is in the metrics',
+    LONG,
     async () => {
       await using world = await start(IDS)
       const { node, warnings } = world.at('a')

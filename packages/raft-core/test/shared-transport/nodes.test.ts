@@ -1,5 +1,5 @@
 /** Tests `sharedTransport` with real nodes, in virtual time. */
-import { longTest } from '@coracle/tooling-vitest/long'
+import { LONG } from '@coracle/tooling-vitest/long'
 import { expect, onTestFinished, test } from 'vitest'
 import {
   bootstrapMembership,
@@ -30,7 +30,7 @@ test('groups with different members keep their commands apart, and change indepe
   expect(a.stopped).toEqual([])
 })
 
-longTest('the heartbeats of all groups share a message', async () => {
+test('the heartbeats of all groups share a message', LONG, async () => {
   const { network, startGroup } = createCluster()
   for (let group = 0; group < 20; group++) await startGroup(`${group}`)
   await pass(1_000)
@@ -96,38 +96,42 @@ test('a node without groups receives no command or snapshot, and causes a warnin
   expect(a.warnings).toEqual([expect.stringContaining('runs a node without groups')])
 })
 
-longTest('flooding and failing groups cause no failure or election in another group', async () => {
-  const { a, b, events, startGroup } = createCluster(
-    { maxInflightBytes: 200_000, maxQueuedBytes: 3 << 20 },
-    throttle,
-  )
-  const floods = ['flood 1', 'flood 2', 'flood 3', 'flood 4']
-  for (const group of ['quiet', 'poisoned', ...floods])
-    await startGroup(group, () => ({ snapshotBytes: 1 << 30, onWarning() {} }))
-  await pass(500)
-  events.length = 0
-  const flooding = floods.flatMap((group) =>
-    Array.from({ length: 60 }, () =>
-      a
-        .node(group)
-        .propose(new Uint8Array(50_000))
-        .catch(() => {}),
-    ),
-  )
-  const poisoning = expect(a.node('poisoned').propose(new Uint8Array())).rejects.toMatchObject({
-    code: 'STOPPED',
-  })
-  for (let count = 1; count <= 5; count++) {
-    const startMs = virtualTime().now()
-    expect((await b.node('quiet').propose(COMMAND)).result).toBe(count)
-    // A queue that is first in, first out would hold 3 s of the floods' data.
-    expect(virtualTime().now() - startMs).toBeLessThan(1_500)
-  }
-  await Promise.all([poisoning, ...flooding])
-  expect(events.filter(({ group }) => group === 'quiet')).toEqual([])
-})
+test(
+  'flooding and failing groups cause no failure or election in another group',
+  LONG,
+  async () => {
+    const { a, b, events, startGroup } = createCluster(
+      { maxInflightBytes: 200_000, maxQueuedBytes: 3 << 20 },
+      throttle,
+    )
+    const floods = ['flood 1', 'flood 2', 'flood 3', 'flood 4']
+    for (const group of ['quiet', 'poisoned', ...floods])
+      await startGroup(group, () => ({ snapshotBytes: 1 << 30, onWarning() {} }))
+    await pass(500)
+    events.length = 0
+    const flooding = floods.flatMap((group) =>
+      Array.from({ length: 60 }, () =>
+        a
+          .node(group)
+          .propose(new Uint8Array(50_000))
+          .catch(() => {}),
+      ),
+    )
+    const poisoning = expect(a.node('poisoned').propose(new Uint8Array())).rejects.toMatchObject({
+      code: 'STOPPED',
+    })
+    for (let count = 1; count <= 5; count++) {
+      const startMs = virtualTime().now()
+      expect((await b.node('quiet').propose(COMMAND)).result).toBe(count)
+      // A queue that is first in, first out would hold 3 s of the floods' data.
+      expect(virtualTime().now() - startMs).toBeLessThan(1_500)
+    }
+    await Promise.all([poisoning, ...flooding])
+    expect(events.filter(({ group }) => group === 'quiet')).toEqual([])
+  },
+)
 
-longTest('large snapshot transfers pause for small ones, and resume', async () => {
+test('large snapshot transfers pause for small ones, and resume', LONG, async () => {
   const { a, c, events, startGroup } = createCluster({}, throttle)
   const sizes = { 'large 1': 150, 'large 2': 150, small: 1 }
   const options = (bytes: number) => ({ stateMachine: counter(bytes), keepEntries: 0 })
@@ -197,7 +201,7 @@ test('pending proposals are limited for the process, but a quiet group still pro
   expect(await flood()).toBe(accepted)
 })
 
-longTest('the entries that wait for a slow disk are limited for the process', async () => {
+test('the entries that wait for a slow disk are limited for the process', LONG, async () => {
   const { a, c, startGroup } = createCluster({ maxQueuedBytes: 1_000_000 })
   const groups = Array.from({ length: 10 }, (_, at) => `${at}`)
   let delayMs = 0
@@ -304,8 +308,9 @@ test('a new group does not wait for a process that has long been silent', async 
   expect(virtualTime().now() - startMs).toBeLessThan(1_000)
 })
 
-longTest(
+test(
   'a busy group whose snapshot is replaced while it waits sends the latest one',
+  LONG,
   async () => {
     const { a, c, events, startGroup } = createCluster({}, throttle)
     const options = (bytes: number) => ({
@@ -330,8 +335,9 @@ longTest(
   },
 )
 
-longTest(
+test(
   'a leader copies a database only when it can send it, and then discards the copy',
+  LONG,
   async () => {
     const { a, c, storages, startGroup } = createCluster({}, throttle)
     const groups = ['0', '1', '2', '3', '4', '5']

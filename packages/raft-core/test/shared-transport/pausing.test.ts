@@ -1,4 +1,4 @@
-import { longTest } from '@coracle/tooling-vitest/long'
+import { LONG } from '@coracle/tooling-vitest/long'
 import { expect, test } from 'vitest'
 import { decodePackets, encodePacket, Kind } from '../../src/shared-transport/packets.ts'
 import { type Message, type Transport, wrapTransport } from '../../src/index.ts'
@@ -180,8 +180,9 @@ test.each<[string, object, (message: Message) => Message]>([
   expect([a, b].map(({ node }) => node('room').status().isPaused)).toEqual([undefined, undefined])
 })
 
-longTest(
+test(
   'after a failure, idle groups wake at a limited rate, and a requested one goes first',
+  LONG,
   async () => {
     const { a, b, network, startGroup } = createCluster()
     const groups = Array.from({ length: 100 }, (_, at) => `${at}`)

@@ -1,6 +1,6 @@
 /** Tests job keys, groups, cancellation, retries and timeouts. */
 import { until } from '@coracle/test-clock'
-import { longTest } from '@coracle/tooling-vitest/long'
+import { LONG } from '@coracle/tooling-vitest/long'
 import { expect, test } from 'vitest'
 import { type Job, JobError, queue } from '../../src/index.ts'
 import { range, toCode } from '../support/server.ts'
@@ -141,7 +141,7 @@ test('a job attempt fails if its handler times out', async () => {
   await Promise.all([db.close(), working])
 })
 
-longTest('enforces concurrencyPerGroup across workers without blocking other jobs', async () => {
+test('enforces concurrencyPerGroup across workers without blocking other jobs', LONG, async () => {
   const { open, clock } = await startBench()
   const dbs = range(3).map(() => open(TABLES))
   const started: string[] = []
@@ -163,7 +163,7 @@ longTest('enforces concurrencyPerGroup across workers without blocking other job
   await Promise.all([...dbs.map((db) => db.close()), ...working])
 })
 
-longTest('a worker takes jobs from groups in round-robin order', async () => {
+test('a worker takes jobs from groups in round-robin order', LONG, async () => {
   const db = (await startBench()).open(TABLES)
   const started: string[] = []
   await db.transaction(({ jobs }) => {

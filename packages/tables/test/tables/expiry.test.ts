@@ -1,5 +1,5 @@
 import { pretendFull } from '@coracle/test-fixtures/tables'
-import { longTest } from '@coracle/tooling-vitest/long'
+import { LONG } from '@coracle/tooling-vitest/long'
 import { expect, test } from 'vitest'
 import { table, typed } from '../../src/index.ts'
 import { range, toCode } from '../support/server.ts'
@@ -72,7 +72,7 @@ test('builds a unique index even if an expired row has a duplicate value', async
   expect(await listKeys(bench)).toEqual(['sessions.byToken/t', 'sessions/b'])
 })
 
-longTest('a live query updates when a row expires', async () => {
+test('a live query updates when a row expires', LONG, async () => {
   const bench = await startBench()
   const db = await openWithoutSweeper(bench)
   await db.transaction(({ sessions }) => sessions.put('a', { until: 100_000 }))
@@ -100,7 +100,7 @@ test("a transaction cannot extend a row's expiry if the row expires before the c
   expect(await db.read(({ sessions }) => sessions.get('a'))).toBeUndefined()
 })
 
-longTest('another process takes over expired row cleanup after a crash', async () => {
+test('another process takes over expired row cleanup after a crash', LONG, async () => {
   const bench = await startBench()
   const [first, second] = [bench.open(TABLES), bench.open(TABLES, { delayMs: 10 })]
   for (const batch of range(10))
@@ -130,7 +130,7 @@ test('background deletion of expired rows stops without an error when the client
   expect(bench.reported).toEqual([])
 })
 
-longTest('deletes expired rows even if the database is full at startup', async () => {
+test('deletes expired rows even if the database is full at startup', LONG, async () => {
   const bench = await startBench()
   const earlier = await openWithoutSweeper(bench)
   for (const batch of range(4))

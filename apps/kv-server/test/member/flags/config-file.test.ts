@@ -2,7 +2,7 @@ import { spawnSync } from 'node:child_process'
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
-import { longTest } from '@coracle/tooling-vitest/long'
+import { LONG } from '@coracle/tooling-vitest/long'
 import { afterAll, beforeAll, describe, expect, test } from 'vitest'
 import { resolveConfig, type ServerConfig } from '../../../src/member/config/config.ts'
 import { parseCommandLine } from '../../../src/member/flags/parse.ts'
@@ -246,7 +246,7 @@ listen-client-urls: https://127.0.0.1:2379
     expect(() => read(text)).toThrow(message)
   })
 
-  longTest('exits with code 1 if the file is unreadable or invalid', () => {
+  test('exits with code 1 if the file is unreadable or invalid', LONG, () => {
     const run = (path: string): object =>
       spawnSync(process.execPath, [builtProgram('main'), `--config-file=${path}`], {
         encoding: 'utf8',

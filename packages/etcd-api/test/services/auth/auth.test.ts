@@ -1,7 +1,7 @@
 import { generateKeyPairSync, type KeyObject } from 'node:crypto'
 import { codecOf } from '@coracle/etcd-protocol'
 import { attributeCommand, type AuthRequest, encodeCommand } from '@coracle/kv-state-machine'
-import { longTest } from '@coracle/tooling-vitest/long'
+import { LONG } from '@coracle/tooling-vitest/long'
 import { hashSync } from 'bcryptjs'
 import { SignJWT } from 'jose'
 import { afterEach, beforeEach, describe, expect, test, vi } from 'vitest'
@@ -535,7 +535,7 @@ describe('a JWT', () => {
     return new SignJWT(claims).setProtectedHeader({ alg }).sign(signing)
   }
 
-  longTest('a JWT contains the user name, auth revision and expiry time', async () => {
+  test('a JWT contains the user name, auth revision and expiry time', LONG, async () => {
     await start(jwt({ ttlMs: 60_000 }))
     const token = await tokenOf(server.client, 'ann')
     const exp = now / 1_000 + 60
@@ -564,7 +564,7 @@ describe('a JWT', () => {
     expect(await outcomeOf(put(await tokenOf(server.client, 'ann')))).toBe('answered')
   })
 
-  longTest('a member with only the public key can verify JWTs but not issue them', async () => {
+  test('a member with only the public key can verify JWTs but not issue them', LONG, async () => {
     const { tokens, stateMachine } = await start(jwt())
     await using other = await startHarness(jwt({ privateKey: undefined }))
     await other.stateMachine.restore(stateMachine.snapshot())

@@ -1,7 +1,7 @@
 import { codecOf } from '@coracle/etcd-protocol'
 import { Client, credentials } from '@grpc/grpc-js'
 import { type Environment, RaftError, systemEnvironment } from '@coracle/raft-core'
-import { longTest } from '@coracle/tooling-vitest/long'
+import { LONG } from '@coracle/tooling-vitest/long'
 import { afterEach, beforeEach, describe, expect, test } from 'vitest'
 import { type Harness, plain, startHarness, text } from '../../support/harness.ts'
 
@@ -147,7 +147,7 @@ describe('LeaseKeepAlive', () => {
     expect(await keepAlive(harness)).toEqual({ answers: [], code: 0, details: '' })
   })
 
-  longTest('responds to all requests when a stream exceeds the in-flight limit', async () => {
+  test('responds to all requests when a stream exceeds the in-flight limit', LONG, async () => {
     // Each timer tick creates a batch. Slow down the timer, so that 500 ticks take longer than
     // sending the requests does, even on a busy machine.
     const system = systemEnvironment()

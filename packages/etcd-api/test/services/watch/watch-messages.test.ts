@@ -2,7 +2,7 @@ import { setImmediate } from 'node:timers/promises'
 import { codecOf } from '@coracle/etcd-protocol'
 import { encodeCommand } from '@coracle/kv-state-machine'
 import { collectGarbage, until } from '@coracle/tooling-test-support'
-import { longTest } from '@coracle/tooling-vitest/long'
+import { LONG } from '@coracle/tooling-vitest/long'
 import { expect, test } from 'vitest'
 import type { DuplexCall } from '../../../src/services/call/call.ts'
 import { type Encoded, joined } from '../../../src/protocol/encoded.ts'
@@ -72,7 +72,7 @@ test('shares encoded events between watchers', async () => {
   expect(new Set(events).size).toBe(4)
 })
 
-longTest('does not leak encoded events from short-lived watchers', async () => {
+test('does not leak encoded events from short-lived watchers', LONG, async () => {
   await using harness = await startHarness()
   const { node, stateMachine, client } = harness
   const parts = { node, stateMachine, cluster: { id: 1n }, member: { id: 1n } }
