@@ -11,8 +11,3 @@ export const LONG: Pick<TestOptions, 'tags'> = { tags: ['long'] }
 export function scaled<Value>(quick: Value, long: Value): Value {
   return TestRunner.matchesTags(['long']) ? long : quick
 }
-
-/** Returns all cases in a long test file, and otherwise only the case at `index`. */
-export function sample<Case>(cases: readonly Case[], index = 0): readonly Case[] {
-  return scaled(cases.slice(index, index + 1), cases)
-}

@@ -5,7 +5,7 @@ import { HOST, TRANSPORTS } from '@coracle/demo-kit'
 import { sharedLevelStorage } from '@coracle/storage-level'
 import { eventually, freePorts, REAL_TICKS } from '@coracle/tooling-test-support'
 import { captureWarnings } from '@coracle/tooling-test-support/warnings'
-import { LONG, sample } from '@coracle/tooling-vitest/long'
+import { LONG, scaled } from '@coracle/tooling-vitest/long'
 import { expect, onTestFinished, test } from 'vitest'
 import { forwarder } from '../src/forward.ts'
 import { CATALOG, Rooms } from '../src/rooms.ts'
@@ -99,7 +99,7 @@ test('a deletion affects all processes, and is permanent', async () => {
   }
 })
 
-test.each(sample([true, false]))(
+test.each(scaled([true], [true, false]))(
   'a drained process forwards requests, and can be refilled (initial catalog: %s)',
   async (hasCatalog) => {
     const cluster = await startCluster(1, { hasCatalog })

@@ -1,7 +1,7 @@
 import { existsSync, readFileSync } from 'node:fs'
 import { runScenario } from '@coracle/simulator'
 import { createRandom } from '@coracle/simulator/world'
-import { sample } from '@coracle/tooling-vitest/long'
+import { scaled } from '@coracle/tooling-vitest/long'
 import { describe, expect, test } from 'vitest'
 import { notesOf } from '../src/explain/notes.ts'
 import { RULES } from '../src/explain/rules.ts'
@@ -89,7 +89,7 @@ test('attributes the step-down of an isolated leader to CheckQuorum', () => {
   expect(rulesAt(timeline, at)).toContain(RULES.checkQuorum)
 })
 
-test.each(sample(files))(
+test.each(scaled([FREE_PLAY], files))(
   'restores random user actions in the tour "$title" from the URL',
   ({ name }) => {
     const random = createRandom(name)

@@ -3,7 +3,7 @@ import {
   durableStateMachineConformance,
   stateMachineConformance,
 } from '@coracle/raft-core/conformance'
-import { sample } from '@coracle/tooling-vitest/long'
+import { scaled } from '@coracle/tooling-vitest/long'
 import { describe, test } from 'vitest'
 import {
   attributeCommand,
@@ -96,7 +96,9 @@ describe('state machine conformance', () => {
 })
 
 // Disabling the cache forces reads from disk.
-describe.each(sample([{}, { cacheBytes: 0, sweepAtOnce: 0, sweepPerCommand: 1 }], 1))(
+const UNCACHED = { cacheBytes: 0, sweepAtOnce: 0, sweepPerCommand: 1 }
+
+describe.each(scaled([UNCACHED], [{}, UNCACHED]))(
   'durable state machine conformance with options %o',
   (options) => {
     durableStateMachineConformance<MemoryStateDisk, KvResult>({

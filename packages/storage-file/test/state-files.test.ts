@@ -4,7 +4,7 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import type { StateFiles } from '@coracle/raft-core'
 import { stateFilesConformance } from '@coracle/raft-core/conformance'
-import { sample } from '@coracle/tooling-vitest/long'
+import { scaled } from '@coracle/tooling-vitest/long'
 import { describe, expect, test } from 'vitest'
 import { fileStateFiles } from '../src/index.ts'
 import { copyLiveDirectory } from './copy-live-directory.ts'
@@ -19,7 +19,7 @@ interface Disk {
   readonly dead: StateFiles[]
 }
 
-describe.each(sample([{ fsync: true }, { fsync: false }]))('with fsync $fsync', ({ fsync }) => {
+describe.each(scaled([true], [true, false]))('with fsync %s', (fsync) => {
   stateFilesConformance<Disk>({
     test,
     async createDisk() {

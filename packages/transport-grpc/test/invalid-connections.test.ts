@@ -2,7 +2,7 @@ import type { OpenSnapshot } from '@coracle/raft-core'
 import { encodeMessage } from '@coracle/raft-core/codec'
 import { refusals, expectReachable } from '@coracle/test-transport'
 import { startSlowProxy, until } from '@coracle/tooling-test-support'
-import { LONG, sample } from '@coracle/tooling-vitest/long'
+import { LONG, scaled } from '@coracle/tooling-vitest/long'
 import {
   Client,
   credentials,
@@ -168,7 +168,7 @@ describe('malformed input', () => {
     await expectReachable(node, startNode)
   })
 
-  test.each(sample(PURPOSES))(
+  test.each(PURPOSES.slice(0, scaled(1, Infinity)))(
     'terminates a %s call that sends invalid frames after the handshake',
     async (purpose) => {
       const node = await startNode('b')

@@ -5,7 +5,7 @@ import { mkdtemp, rm } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { freePorts, until } from '@coracle/tooling-test-support'
-import { LONG, sample } from '@coracle/tooling-vitest/long'
+import { LONG, scaled } from '@coracle/tooling-vitest/long'
 import { afterEach, beforeEach, expect, test } from 'vitest'
 import { type LogLine, startMember } from '../../src/tools/processes/index.ts'
 import { directClient } from '../support/direct-client.ts'
@@ -78,7 +78,7 @@ test('a blocked log output does not block the member', LONG, async () => {
   }
 })
 
-test.each(sample(['before startup', 'after startup'], 1))(
+test.each(scaled(['after startup'], ['before startup', 'after startup']))(
   'a member stops if its parent process exits (%s)',
   async (when) => {
     const member = spawn(process.execPath, [builtProgram('main')], {

@@ -1,5 +1,5 @@
 /** Without requests, background work ends. Every group is then complete, or the status names it. */
-import { LONG, sample } from '@coracle/tooling-vitest/long'
+import { LONG, scaled } from '@coracle/tooling-vitest/long'
 import { describe, expect, test } from 'vitest'
 import type { GroupHostOptions } from '../../src/group-host/index.ts'
 import { formatMetrics } from '../../src/index.ts'
@@ -54,7 +54,7 @@ const commandsOn = (hosts: Hosts, id: string, name: string) =>
     ?.disk?.entries.filter(({ type }) => type === 'command').length
 
 describe('the members stop loading each other', LONG, () => {
-  test.each(sample([3_000, 70_000]))('if a load takes %i ms', async (delayMs) => {
+  test.each([3_000, 70_000])('if a load takes %i ms', async (delayMs) => {
     const { hosts, loads, expectRest } = await startGroups(['room'])
     loads.delayMs = () => delayMs
     await hosts.at('a').get('room')
@@ -63,7 +63,7 @@ describe('the members stop loading each other', LONG, () => {
     await expectRest()
   })
 
-  test.each(sample(ABC))('if %s holds the group', async (id) => {
+  test.each(ABC)('if %s holds the group', async (id) => {
     const { hosts, expectRest } = await startGroups(['room'])
     const held = await hosts.at(id).hold('room')
     await pass(10_000)
@@ -161,7 +161,7 @@ describe('if a member has another group of the same name', () => {
     return started
   }
 
-  test.each(sample(['c', 'c~1'], 1))(
+  test.each(scaled(['c~1'], ['c', 'c~1']))(
     'both groups rest, and the status shows that %s is missing',
     async (id) => {
       const { hosts, expectRest } = await startConflict(id, UNLOAD)

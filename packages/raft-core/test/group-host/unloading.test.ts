@@ -1,4 +1,4 @@
-import { LONG, sample } from '@coracle/tooling-vitest/long'
+import { LONG, scaled } from '@coracle/tooling-vitest/long'
 import { describe, expect, test } from 'vitest'
 import { decodePackets, Kind } from '../../src/shared-transport/packets.ts'
 import type { GroupHostOptions } from '../../src/group-host/index.ts'
@@ -258,13 +258,13 @@ test('a start without unloading makes the next start load every replica', async 
 const isPositionsCall = (message: Message): boolean =>
   'groups' in message && new TextDecoder().decode(message.groups).includes('"positions"')
 
-describe.each(
-  sample<[string, Options, (message: Message) => boolean]>([
-    ['unload', UNLOAD, () => false],
-    ['do not unload', {}, () => false],
-    ['run release 0.8', {}, isPositionsCall],
-  ]),
-)(
+const PEERS: [string, Options, (message: Message) => boolean][] = [
+  ['unload', UNLOAD, () => false],
+  ['do not unload', {}, () => false],
+  ['run release 0.8', {}, isPositionsCall],
+]
+
+describe.each(PEERS.slice(0, scaled(1, Infinity)))(
   'alongside processes that %s and have restarted, a process that has missed',
   (_, others, loses) => {
     async function miss(change: (hosts: Hosts) => Promise<unknown>, isPartition: boolean) {
@@ -282,12 +282,15 @@ describe.each(
       return hosts
     }
 
-    test.each(sample([false, true]))('a write catches up (partition: %s)', async (isPartition) => {
-      const hosts = await miss((each) => each.write('a', 'room', 'second'), isPartition)
-      expect(entriesOn(hosts, 'c')).toEqual(entriesOn(hosts, 'a'))
-    })
+    test.each(scaled([false], [false, true]))(
+      'a write catches up (partition: %s)',
+      async (isPartition) => {
+        const hosts = await miss((each) => each.write('a', 'room', 'second'), isPartition)
+        expect(entriesOn(hosts, 'c')).toEqual(entriesOn(hosts, 'a'))
+      },
+    )
 
-    test.each(sample([false, true], 1))(
+    test.each(scaled([true], [false, true]))(
       'a deletion deletes its replica (partition: %s)',
       async (isPartition) => {
         const hosts = await miss((each) => each.at('a').delete('room'), isPartition)

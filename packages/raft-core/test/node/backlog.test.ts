@@ -1,4 +1,4 @@
-import { LONG, sample } from '@coracle/tooling-vitest/long'
+import { LONG, scaled } from '@coracle/tooling-vitest/long'
 import { describe, expect, test } from 'vitest'
 import type { Command } from '../../src/contracts/state-machine.ts'
 import type { AppendEntries } from '../../src/messages.ts'
@@ -204,7 +204,7 @@ test('a call of apply that spans an election does not count as a delay of later 
   expect(node.status().lastIndex).toBe(lastIndex + 500)
 })
 
-test.each(sample([3, 4, 6], 2))(
+test.each(scaled([6], [3, 4, 6]))(
   'a round trip of %d of ten ticks does not limit the writes',
   async (ticks) => {
     await using world = new World()
