@@ -33,9 +33,9 @@ export default class SummaryReporter {
       console.log(`Progress: ${finished} of ${total} test files`)
   }
 
-  onTestRunEnd(modules, unhandledErrors) {
+  onTestRunEnd(modules, unhandledErrors, reason) {
     this.#counts = { passed: 0, failed: unhandledErrors.length, skipped: 0 }
-    for (const module of modules) countModule(module, this.#counts)
+    for (const module of modules) countModule(module, this.#counts, reason === 'interrupted')
     if (this.#counts.failed > 0) process.exitCode = 1
     if (process.env.CI) printSlowest(modules)
   }
@@ -56,7 +56,8 @@ function printSlowest(modules) {
     console.log(`${seconds.toFixed(1).padStart(8)} s  ${path}`)
 }
 
-function countModule(module, counts) {
+/** In a run that `--bail` or a signal interrupted, a test that did not finish counts as skipped. */
+function countModule(module, counts, isInterrupted) {
   // Tests are skipped when a program or a feature of the platform is missing. CI on Linux has them
   // all, so it treats a skipped test as a failure.
   const maySkip = !process.env.CORACLE_ALL_TESTS
@@ -69,9 +70,10 @@ function countModule(module, counts) {
     if (omitsLong && test.tags.includes('long')) continue
     const { state, note } = test.result()
     if (state === 'passed') counts.passed += 1
-    else if (state === 'skipped' && maySkip) counts.skipped += 1
+    else if (state === 'failed') counts.failed += 1
+    else if (isInterrupted || (state === 'skipped' && maySkip)) counts.skipped += 1
     else counts.failed += 1
-    if (state === 'skipped' && !module.project.config.testNamePattern)
+    if (state === 'skipped' && !isInterrupted && !module.project.config.testNamePattern)
       console.log(
         `not run: ${module.project.name} ${module.relativeModuleId} > ${test.fullName}${note ? ` (${note})` : ''}`,
       )

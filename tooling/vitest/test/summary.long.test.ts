@@ -3,9 +3,9 @@ import { join } from 'node:path'
 import { expect, test } from 'vitest'
 import { ROOT } from '../workspace.js'
 
-function run(file: string, env: NodeJS.ProcessEnv) {
+function run(file: string, env: NodeJS.ProcessEnv, options: string[] = []) {
   const vitest = join(ROOT, 'node_modules/vitest/vitest.mjs')
-  return spawnSync(process.execPath, [vitest, 'run', file], {
+  return spawnSync(process.execPath, [vitest, 'run', file, ...options], {
     cwd: join(import.meta.dirname, 'fixtures'),
     encoding: 'utf8',
     env: { ...process.env, ...env },
@@ -32,6 +32,15 @@ test.each([
   ['a filter that matches no file', 'no-such-file', /^0 passed, 1 failed$/],
 ])('reports a failure in the summary and exit code for %s', (_, file, summary) => {
   expect(runFixture(file)).toEqual([1, expect.stringMatching(summary)])
+})
+
+test.each(['', 'true'])('--bail counts only real failures (CORACLE_ALL_TESTS=%s)', (value) => {
+  const { status, stdout } = run('bails', { CORACLE_ALL_TESTS: value }, ['--bail=1'])
+  expect([status, stdout.trimEnd().split('\n').at(-1)]).toEqual([
+    1,
+    '1 passed, 1 failed, 3 skipped',
+  ])
+  expect(stdout).not.toContain('not run:')
 })
 
 test('lists the slowest files in CI', () => {
