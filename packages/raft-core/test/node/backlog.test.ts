@@ -424,7 +424,7 @@ describe('with a state machine that applies five commands per tick', () => {
     expect(statusOf(world, 'a').lastIndex).toBe(lastIndex + 1)
   })
 
-  longTest('leadership moves ever more rarely if leading is what slows a member', async () => {
+  test('transfers become rarer if leading is what slows a member down', LONG, async () => {
     await using world = await start(IDS)
     const { term } = statusOf(world, 'a')
     for (let tick = 0; tick < 600; tick++) {
