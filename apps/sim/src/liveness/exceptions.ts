@@ -32,8 +32,11 @@ const EXCEPTIONS: Readonly<Record<string, Exception>> = {
 
   // A member that stores nothing still exchanges heartbeats. As a follower, it indefinitely keeps a leader in office that cannot
   // reach the rest of the majority. As a leader, it assumes for ten election timeouts that the unreachable voter is down.
-  'broken link beside a member that only responds': ({ fault }, all) =>
-    fault === 'broken link' && all.some((other) => other.fault === 'hung disk' || other.isFull),
+  'broken link alongside a member that only responds': ({ fault }, all, plan) =>
+    fault === 'broken link' &&
+    all.some(
+      (other) => other.fault === 'hung disk' || findException(other, [], plan) !== undefined,
+    ),
 }
 
 export function findException(

@@ -44,6 +44,7 @@ export function noteApplied(raft: RaftState, timing: ApplyTiming | undefined): v
     round.applyMs = Math.min(round.applyMs + timing.applyMs, timing.endMs - round.startMs)
     if (raft.appliedIndex < Math.min(round.to, raft.log.lastIndex)) return
     backlog.lastRoundMs = timing.endMs - round.startMs
+    backlog.lastApplyMs = round.applyMs
     noteLatency(raft, round, timing.endMs)
     measure(raft, round, timing.endMs)
   }
@@ -86,6 +87,16 @@ export function entryLimit(raft: RaftState): number {
   const { recentEntries, recentMs } = raft.backlog
   if (recentMs <= 0) return Infinity
   return Math.max(MIN_ENTRIES, (recentEntries * targetMs(raft)) / recentMs)
+}
+
+/**
+ * Estimates the time to apply the committed entries. Returns 0 unless the recent rounds were both large and slow,
+ * because one slow command distorts the pace until later rounds have replaced it.
+ */
+export function catchUpMs(raft: RaftState): number {
+  const { backlog, commitIndex, appliedIndex } = raft
+  if (backlog.recentEntries <= MIN_ENTRIES || backlog.lastRoundMs <= targetMs(raft) / 8) return 0
+  return ((commitIndex - appliedIndex) / entryLimit(raft)) * targetMs(raft)
 }
 
 function delayOf({ backlog }: RaftState, round: Round, endMs: number): number {

@@ -8,7 +8,7 @@
  *
  * Other entries and messages are not limited, so a backlog causes no election. For followers, see full-follower.ts.
  */
-import { entryLimit, targetMs } from './apply-pace.ts'
+import { catchUpMs, entryLimit, targetMs } from './apply-pace.ts'
 import type { RaftState } from './state.ts'
 
 /**
@@ -62,9 +62,8 @@ export function exceedsSize(raft: RaftState, factor: number): boolean {
  * admitted just too late to succeed.
  */
 export function neededTicks(raft: RaftState): number {
-  const { backlog, commitIndex, appliedIndex, options } = raft
-  const roundMs = Math.min(backlog.lastRoundMs, targetMs(raft))
+  const roundMs = Math.min(raft.backlog.lastRoundMs, targetMs(raft))
   // The leader does not limit a follower's backlog, which the follower's own proposals must wait for.
-  const lag = raft.role === 'leader' ? 0 : (commitIndex - appliedIndex) / entryLimit(raft)
-  return Math.floor((DELAY_MARGIN * Math.max(roundMs, lag * targetMs(raft))) / options.tickMs)
+  const waitMs = raft.role === 'leader' ? roundMs : Math.max(roundMs, catchUpMs(raft))
+  return Math.floor((DELAY_MARGIN * waitMs) / raft.options.tickMs)
 }

@@ -1,9 +1,9 @@
 /** Decides when a node avoids leadership, because its state machine or its disk is behind. */
 import type { HeartbeatReply } from '../messages.ts'
 import { DEFAULT_PRIORITY } from '../options.ts'
-import { entryLimit } from './apply-pace.ts'
+import { entryLimit, targetMs } from './apply-pace.ts'
 import { isFull } from './full-follower.ts'
-import { isDiskStalled, ownPriority, type RaftState } from './state.ts'
+import { isBacklogged, isDiskStalled, ownPriority, type RaftState } from './state.ts'
 
 /**
  * How long the state machine may make no progress before it counts as stalled, in election timeouts. The limit
@@ -11,10 +11,10 @@ import { isDiskStalled, ownPriority, type RaftState } from './state.ts'
  */
 export const APPLY_STALL_TIMEOUTS = 5
 
-/** Whether the state machine is as far behind as that of an overloaded leader, or has paused. */
-export function isApplySlow(raft: RaftState): boolean {
+/** Whether a leader holds back commands because of its own state machine, and not its disk or its followers. */
+export function isLimitedByApply(raft: RaftState): boolean {
   const isPaused = raft.unappliedTicks >= raft.options.electionTicks
-  return isPaused || raft.commitIndex - raft.appliedIndex >= entryLimit(raft) / 2
+  return isBacklogged(raft) && (isPaused || raft.backlog.lastApplyMs >= targetMs(raft) / 2)
 }
 
 /** Whether the state machine hangs, or is so far behind that the node could admit no commands for a while. */
@@ -33,8 +33,13 @@ export function isApplyHung({ unappliedTicks, options }: RaftState): boolean {
  * previous disk write was slow. This keeps the leader from choosing an unhealthy successor.
  */
 export function reportedPriority(raft: RaftState): Pick<HeartbeatReply, 'priority' | 'standby'> {
-  const lag = raft.commitIndex - raft.appliedIndex
-  const isBehind = lag > raft.options.maxPromotionLag || isApplySlow(raft) || isFull(raft)
+  const { maxPromotionLag, electionTicks } = raft.options
+  // An overloaded leader has at least half of its limit, so a follower that is equally slow must count as lagging.
+  const maxLag = Math.min(maxPromotionLag, entryLimit(raft) / 2)
+  const isBehind =
+    raft.commitIndex - raft.appliedIndex > maxLag ||
+    raft.unappliedTicks >= electionTicks ||
+    isFull(raft)
   const isLoading = raft.appliedIndex < raft.log.compacted.index
   const isDiskSlow = isDiskStalled(raft) || raft.slowWrites > 0
   if (isBehind || isLoading || isDiskSlow) return { priority: 0 }

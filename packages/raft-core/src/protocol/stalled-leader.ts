@@ -1,5 +1,5 @@
 import { isRecentlyActive } from './check-quorum.ts'
-import { APPLY_STALL_TIMEOUTS, isApplyHung, isApplySlow } from './health.ts'
+import { APPLY_STALL_TIMEOUTS, isApplyHung, isLimitedByApply } from './health.ts'
 import { broadcastHeartbeat } from './heartbeat.ts'
 import { isFollowing, type Progress } from './progress.ts'
 import { isOnlyVoter, quorumValue } from './quorum.ts'
@@ -160,6 +160,14 @@ export function tickApply(raft: RaftState): void {
   raft.unappliedTicks += 1
 }
 
+const MAX_BACKOFF = 8
+
+/** Each recent transfer doubles the time until a slow leader starts another. */
+function transferBackoff({ takeOvers }: RaftState): number {
+  const transfers = [...takeOvers.values()].reduce((sum, { count }) => sum + count, 0)
+  return Math.min(2 ** transfers, MAX_BACKOFF)
+}
+
 /**
  * Transfers leadership if the leader's state machine hangs or holds back commands, but only to a voter that has had
  * the same entries for the entire stall limit without reporting a stall of its own. If a command is
@@ -177,10 +185,10 @@ export function tickStalledApply(raft: RaftState): void {
       hasEntries && peer.isHealthy && isFollowing(peer, raft.options) ? peer.aheadTicks + 1 : 0
   }
   const isHung = isApplyHung(raft)
-  if (!(isHung || (isBacklogged(raft) && isApplySlow(raft))) || raft.transfer !== null) return
-  // Leading may itself be what slows a member down, so each recent transfer doubles the wait.
-  const transfers = [...raft.takeOvers.values()].reduce((sum, { count }) => sum + count, 0)
-  const limit = APPLY_STALL_TIMEOUTS * raft.options.electionTicks * (isHung ? 1 : 2 ** transfers)
+  if (!(isHung || isLimitedByApply(raft)) || raft.transfer !== null) return
+  // Leading may itself be what slows a member down, unless the backlog predates its election.
+  const backoff = isHung || raft.appliedIndex < raft.termStart ? 1 : transferBackoff(raft)
+  const limit = backoff * APPLY_STALL_TIMEOUTS * raft.options.electionTicks
   const successor = rankSuccessors(raft).find((peer) => peer.aheadTicks >= limit)
   if (successor === undefined) return
   raft.trace?.({ type: 'leader-stalled', node: raft.id, term: raft.term, why: 'state-machine' })

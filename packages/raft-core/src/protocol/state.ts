@@ -143,7 +143,9 @@ export interface Backlog {
   /** The entries of the recent rounds, and the time that they took. Older rounds have less weight. */
   recentEntries: number
   recentMs: number
+  /** The duration of the last round, and the part of it in the state machine. */
   lastRoundMs: number
+  lastApplyMs: number
   /** The time of a round outside the state machine, without a queue. */
   latencyMs: number | null
   isCongested: boolean
@@ -301,6 +303,7 @@ export function createState(init: RaftInit): RaftState {
       recentEntries: 0,
       recentMs: 0,
       lastRoundMs: 0,
+      lastApplyMs: 0,
       latencyMs: null,
       isCongested: false,
       isRestored: false,

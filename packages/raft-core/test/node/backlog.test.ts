@@ -182,6 +182,23 @@ test('a follower accepts eight times as much during a restore, and needs no seco
   expect([machine.state.length, world.streams.length]).toEqual([42, 1])
 })
 
+test('one slow command does not make a follower drop its later proposals', async () => {
+  await using world = await World.of(IDS)
+  world.tickMs = 100
+  const { node, machine } = world.at('b')
+  block({ machine })
+  await writeSingly(world, 'b', 1)
+  await world.tick(30)
+  machine.applies.open()
+  await world.settle()
+  block({ machine })
+  const outcomes = await writeSingly(world, 'b', 100)
+  await world.tick(2)
+  machine.applies.open()
+  await world.tick(2)
+  expect([countOf(outcomes, 'done'), node.status().leader]).toEqual([100, 'a'])
+})
+
 test('a call of apply that spans an election does not count as a delay of later writes', async () => {
   await using world = await World.of(IDS)
   world.tickMs = 100
@@ -267,6 +284,26 @@ test('an overloaded leader serves at the pace of the disks', LONG, async () => {
   }
   storage.appends.open()
   expect(countOf(outcomes, 'done')).toBeGreaterThan(7_000)
+})
+
+test('a leader with a slow disk stays if an election would need that disk', LONG, async () => {
+  await using world = await World.of(IDS)
+  world.tickMs = 100
+  const { node, machine, storage } = world.at('a')
+  const { term } = node.status()
+  world.isolate('c')
+  // Each write takes 15 ticks, and each batch is applied within a tick.
+  for (let tick = 0; tick < 400; tick++) {
+    for (let count = 0; count < 10; count++) watchOutcome(node.propose(text('x')))
+    block({ machine })
+    if (tick % 15 === 0) storage.appends.open()
+    storage.appends.isShut = true
+    await world.settle()
+    await world.tick()
+    machine.applies.open()
+  }
+  storage.appends.open()
+  expect(node.status()).toMatchObject({ role: 'leader', term, isBacklogged: true })
 })
 
 test('the entries from before a restart count towards the limit', async () => {
