@@ -189,6 +189,9 @@ describe.runIf(['sh', 'curl', 'openssl'].every(isInstalled))("the page's command
       lastIndex: expect.any(Number),
     })
     await survivor.stop('SIGTERM')
+    const flag = '--discard-other-members'
+    for (const args of ['', '--help', `${flag} --help`])
+      await expect(survivor.run(command(flag, { [flag]: args }))).rejects.toThrow('Error: usage')
     await survivor.run(command('recover.mts'))
     survivor.start()
     await ready(survivor)

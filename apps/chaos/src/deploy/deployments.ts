@@ -103,7 +103,7 @@ export const DEPLOYMENTS: Readonly<Record<string, Deployment>> = {
     await fleet.stopAll(fleet.machines, 'SIGKILL')
     for (const { data } of fleet.machines)
       if (data !== chosen.data) await rm(data, { recursive: true })
-    await fleet.run('recover.mjs', chosen)
+    await fleet.run('recover.mjs', chosen, '--discard-other-members')
     await fleet.start(...fleet.machines)
   },
 }
