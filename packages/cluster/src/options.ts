@@ -52,6 +52,17 @@ export interface ClusterOptions
    */
   readonly founders?: readonly string[]
   /**
+   * When this member may create a cluster. Only the initial member whose address sorts first ever
+   * does, and it always waits for all `founders`.
+   *
+   * - `auto` (default): whenever all initial members are empty, even if their volumes are only not
+   *   mounted yet.
+   * - `never`: an empty member waits for a cluster. Use this in a service.
+   * - `once`: like `auto`, for a separate step that exits. Startup fails with `WRONG_STORAGE` if the
+   *   storage has data, and with a RangeError on any other member.
+   */
+  readonly bootstrap?: 'auto' | 'never' | 'once' | undefined
+  /**
    * The `host:port` addresses of an existing cluster to join. A DNS name expands to all of its
    * addresses. This option never bootstraps a cluster.
    */
@@ -147,6 +158,7 @@ export interface Settings {
    * address bootstraps the cluster.
    */
   readonly founders: readonly string[]
+  readonly bootstrap: NonNullable<ClusterOptions['bootstrap']>
   readonly join: readonly string[]
   /** Desired voter count, or undefined for no preference. */
   readonly voters: number | undefined
@@ -181,6 +193,7 @@ const OWN_OPTIONS: Record<Exclude<keyof MemberOptions<unknown>, keyof NodeOption
   storage: true,
   address: true,
   founders: true,
+  bootstrap: true,
   join: true,
   name: true,
   secret: true,
@@ -262,6 +275,7 @@ export function resolveSettings(options: ClusterOptions): Settings {
     name,
     address,
     founders: isAlone ? [address] : founders,
+    bootstrap: resolveBootstrap(options, founders),
     join,
     voters: options.voters === undefined && founders.length === 0 ? undefined : voters,
     isPreferred: options.preferred ?? founders.includes(address),
@@ -293,6 +307,21 @@ export function checkLocationOrStorage(
 ): void {
   if ((options.location === undefined) === (options.storage === undefined))
     throw new TypeError('exactly one of location and storage is required')
+}
+
+function resolveBootstrap(
+  { address, bootstrap = 'auto' }: ClusterOptions,
+  [first]: readonly string[],
+): Settings['bootstrap'] {
+  if (!['auto', 'never', 'once'].includes(bootstrap))
+    throw new RangeError("bootstrap must be 'auto', 'never' or 'once'")
+  if (bootstrap !== 'auto' && !address)
+    throw new TypeError('bootstrap requires the address of this member')
+  if (bootstrap === 'once' && first === undefined)
+    throw new TypeError('bootstrap requires founders')
+  if (bootstrap === 'once' && first !== address)
+    throw new RangeError(`bootstrap the cluster on ${first}, whose address sorts first in founders`)
+  return bootstrap
 }
 
 function addressList(option: string, addresses: readonly string[]): readonly string[] {

@@ -97,8 +97,12 @@ export class Bootstrap {
 
   #decide(): Decision {
     const { self, settings } = this.#context
-    const isDelayOver = settings.environment.now() >= this.#foundsFromMs
-    return decideStartup(self, settings.founders, this.#observed, isDelayOver)
+    const isDisabled = settings.bootstrap === 'never'
+    const isDelayOver = isDisabled || settings.environment.now() >= this.#foundsFromMs
+    const decision = decideStartup(self, settings.founders, this.#observed, isDelayOver)
+    return isDisabled && decision.type === 'bootstrap'
+      ? { type: 'wait', reason: { type: 'bootstrap-step' } }
+      : decision
   }
 
   #admit(admission: Admission): Admission {

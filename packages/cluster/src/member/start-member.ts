@@ -1,4 +1,4 @@
-import { type StartedNode, startNode, type Term } from '@coracle/raft-core'
+import { RaftError, type StartedNode, startNode, type Term } from '@coracle/raft-core'
 import { awaitReplay, onAbort, RejectionRecord, START_OPTIONS } from '@coracle/raft-core/internal'
 import { checkObject } from '@coracle/raft-core/checks'
 import { noNetwork } from '../network/in-process.ts'
@@ -78,6 +78,11 @@ async function start<Result>(
     waitForSpace: space,
     hasOwnThread: hooks !== undefined,
   })
+  if (settings.bootstrap === 'once' && !data.isEmpty)
+    throw new RaftError(
+      'WRONG_STORAGE',
+      `${address} already belongs to a cluster, so none was created: start it without the bootstrap step`,
+    )
   const stateMachine = await data.loadSnapshot(options.stateMachine, signal, settings.log)
   const self = { id: await data.identify(environment), address }
   const rejection = new RejectionRecord({

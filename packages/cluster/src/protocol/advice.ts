@@ -39,6 +39,11 @@ export function describeBootstrapWait(reason: WaitReason): string {
     }
     case 'first-founder':
       return `${reason.address} to bootstrap the cluster`
+    case 'bootstrap-step':
+      return (
+        'a cluster, because all founders are empty. If the cluster has run before, check that the volumes are mounted. ' +
+        "To create it, stop this member, and run the bootstrap step here (bootstrap: 'once')"
+      )
     case 'delay':
       return 'any existing cluster to make contact before it bootstraps a new one'
   }

@@ -18,7 +18,7 @@ export type Decision =
 
 /** What a member is waiting for. `replies` are those of the latest round. */
 export type WaitReason =
-  | { readonly type: 'delay' }
+  | { readonly type: 'delay' | 'bootstrap-step' }
   | { readonly type: 'silent-survivors'; readonly addresses: readonly string[] }
   | { readonly type: 'first-founder'; readonly address: string }
   | { readonly type: 'one-cluster' | 'startup-checks' | 'leader'; readonly replies: Replies }
