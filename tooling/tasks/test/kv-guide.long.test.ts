@@ -31,7 +31,7 @@ interface Pair {
 type Machine = Awaited<ReturnType<typeof createMachines>>[number]
 
 async function createMachines(project: string) {
-  const [addresses, ports] = [await freeAddresses(3), await freePorts(3)]
+  const [addresses, ports] = [(await freeAddresses(3)).toSorted(), await freePorts(3)]
   const { key, cert } = certify('kv', '127.0.0.1')
   return await Promise.all(
     addresses.map(async (address, at) => {
@@ -57,7 +57,9 @@ async function createMachines(project: string) {
         rescue: (...args: string[]) => run(process.execPath, ['../rescue.mjs', ...args], { cwd }),
         bootstrap(founders: readonly string[]) {
           const env = { ADDRESS: address, FOUNDERS: founders.join() }
-          return run(process.execPath, ['../bootstrap.mjs'], { cwd, env })
+          const running = run(process.execPath, ['../bootstrap.mjs'], { cwd, env })
+          onTestFinished(() => void running.child.kill('SIGKILL'))
+          return running
         },
         metrics: async () => await (await request('/metrics')).text(),
         wipe: () => rm(join(cwd, 'data'), { recursive: true, force: true }),
@@ -106,9 +108,9 @@ test(
       expect.poll(metrics, PATIENCE).toMatch(/^\S*tolerance\S* 1$/m)
 
     const [first, ...others] = machines as [Machine, Machine, Machine]
-    await expect(others[0].bootstrap(addresses)).rejects.toThrow('only on the first machine')
+    await expect(others[0].bootstrap(addresses)).rejects.toThrow(`cluster on ${first.address}`)
     await first.bootstrap([first.address])
-    await expect(first.bootstrap([first.address])).rejects.toThrow('already exists')
+    await expect(first.bootstrap([first.address])).rejects.toThrow('already belongs to a cluster')
     first.start([first.address])
     await setFlag(first, 'alone')
     await expectServing([first])
@@ -142,8 +144,9 @@ test.each(['file', 'LevelDB'] as const)(
     const killAll = (all: Machine[]) => Promise.all(all.map((machine) => machine.stop('SIGKILL')))
     const backUp = async () => (await first.request('/backup', { method: 'POST' })).status
 
+    for (const machine of others) machine.start(addresses)
     await first.bootstrap(addresses)
-    startAll()
+    first.start(addresses)
     for (const machine of machines) await machine.setFlag('saved')
     await expect.poll(first.metrics, PATIENCE).toMatch(/^\S*tolerance\S* 1$/m)
     for (const path of ['/backup', '/unknown']) expect((await first.request(path)).status).toBe(404)
@@ -165,6 +168,15 @@ test.each(['file', 'LevelDB'] as const)(
     expect(await others[0].state()).toHaveProperty(['app/flags/later'])
 
     await killAll(machines)
+    await first.wipe()
+    // The bootstrap must not ignore members that are down, because they may have the data.
+    const mistake = first.bootstrap(addresses)
+    let log = ''
+    mistake.child.stderr!.on('data', (text) => (log += text))
+    await expect.poll(() => log, PATIENCE).toContain('waiting for all founders')
+    mistake.child.kill('SIGKILL')
+    await expect(mistake).rejects.toMatchObject({ signal: 'SIGKILL' })
+
     await Promise.all(machines.map(({ wipe }) => wipe()))
     await first.rescue('restore', 'kv.backup')
     startAll()

@@ -4,7 +4,7 @@
  */
 import { type ChildProcess, exec, execFile, spawn } from 'node:child_process'
 import { once } from 'node:events'
-import { rename, writeFile } from 'node:fs/promises'
+import { mkdir, rename, writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import { promisify } from 'node:util'
 import { freePorts } from '@coracle/tooling-test-support'
@@ -137,7 +137,7 @@ test(
   async () => {
     const [peers, clients, web] = [await freePorts(3), await freePorts(3), await freePorts(3)]
     const page = readPage('apps/docs/operate/service.md')
-    const cwd = await prepare(page, ['service.mjs', 'bootstrap.mjs', 'rescue.mjs'])
+    const cwd = await prepare(page, ['service.mjs', 'rescue.mjs'])
     await writeFile(join(cwd, 'backup.key'), '5a'.repeat(32))
     const founders = peers.map((port) => `127.0.0.1:${port}`)
     const optionsOf = (at: number) => ({
@@ -201,26 +201,21 @@ test(
 )
 
 test.each([
-  ['service', ['service.mjs', 'bootstrap.mjs', 'rescue.mjs'], ['bootstrap.mjs'], 'POST /orders'],
-  [
-    'replicas',
-    ['service.mjs', 'restore.mjs', 'recover.mjs'],
-    ['service.mjs', 'bootstrap'],
-    'GET /next',
-  ],
+  ['service', ['service.mjs', 'rescue.mjs'], 'POST /orders'],
+  ['replicas', ['service.mjs', 'restore.mjs', 'recover.mjs'], 'GET /next'],
 ])(
   'the cluster of %s.md is created once, in a step that exits',
   LONG,
-  async (name, files, args, write) => {
+  async (name, files, write) => {
     const [peers, clients, web] = [await freePorts(3), await freePorts(3), await freePorts(3)]
     const installs = 'npm install $(pnpm vendor replica)'
     const cwd = await prepare(`${readPage(`apps/docs/operate/${name}.md`)}\n${installs}`, files)
-    const addresses = peers.map((port) => `127.0.0.1:${port}`)
+    const addresses = peers.map((port) => `127.0.0.1:${port}`).toSorted()
     const optionsOf = (at: number) => ({
       cwd,
       env: {
         ADDRESS: addresses[at],
-        JOIN: addresses.join(),
+        MEMBERS: addresses.join(),
         SECRET: 's'.repeat(32),
         DATA: `data-${at}`,
         ARCHIVE: 'archive',
@@ -228,17 +223,24 @@ test.each([
         CLIENTS: `127.0.0.1:${clients[at]}`,
       },
     })
-    const bootstrap = (at: number) => promisify(execFile)(process.execPath, args, optionsOf(at))
-    await expect(bootstrap(1)).rejects.toThrow('Error: bootstrap only the first machine')
-    await bootstrap(0)
-    await expect(bootstrap(0)).rejects.toThrow('data-0 already exists')
+    const bootstrap = (at: number) =>
+      promisify(execFile)(process.execPath, ['service.mjs', 'bootstrap'], optionsOf(at))
+    const startService = (at: number) => start(['service.mjs'], optionsOf(at))
+    await expect(bootstrap(1)).rejects.toThrow(`bootstrap the cluster on ${addresses[0]}`)
 
-    const [first] = MEMBERS.map((at) => start(['service.mjs'], optionsOf(at)))
+    // Neither a mount point nor a service that was started too early counts as data.
+    await mkdir(join(cwd, 'data-0/lost+found'), { recursive: true })
+    const [early] = MEMBERS.map(startService)
+    let log = ''
+    early!.stderr!.on('data', (text) => (log += text))
+    await expect.poll(() => log, POLLING).toContain('run the bootstrap step here')
+    await stop(early!, 'SIGTERM')
+    await bootstrap(0)
+    await expect(bootstrap(0)).rejects.toThrow('already belongs to a cluster')
+
+    const first = startService(0)
     for (const port of web) await fetchText(port, 'GET /ready')
-    await expect
-      .poll(() => fetchText(web[0]!, 'GET /metrics'), POLLING)
-      .toMatch(/^\S*tolerance\S* 1$/m)
-    await stop(first!, 'SIGKILL')
+    await stop(first, 'SIGKILL')
     await fetchText(web[1]!, write)
   },
 )
