@@ -39,6 +39,13 @@ const USAGE_CASES: readonly (readonly [name: string, tls: object, lacking: reado
   ['a certificate for each direction', { ...server, whenCalling: client }, []],
   ['swapped certificates', { ...client, whenCalling: server }, ['serverAuth', 'clientAuth']],
   ['only serverAuth, without mutual TLS', { ...server, requestCert: false }, []],
+  ['only serverAuth, without verification', { ...server, rejectUnauthorized: false }, []],
+  ['only clientAuth, without verification', { ...client, rejectUnauthorized: false }, []],
+  [
+    'swapped certificates, of which only the listener is verified',
+    { ...client, rejectUnauthorized: false, whenCalling: { ...server, rejectUnauthorized: true } },
+    ['serverAuth'],
+  ],
   [
     'an issuer with only serverAuth',
     { ...certify('leaf', '127.0.0.1', 'limited'), ca: server.cert },

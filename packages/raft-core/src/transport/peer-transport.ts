@@ -292,9 +292,12 @@ class PeerTransport<Tls extends PeerTls> implements NetworkTransport<Tls> {
     if (tls === null) return
     const [inbound, outbound] = [inboundTls(tls), outboundTls(tls)]
     this.#expiry.watch([inbound, outbound])
-    const mistakes = findUsageMistakes(inbound, 'serverAuth')
-    // Without mutual TLS, the peers request no client certificate either.
-    if (inbound.requestCert) mistakes.push(...findUsageMistakes(outbound, 'clientAuth'))
+    // The peers are assumed to verify what this node verifies.
+    const verifiesCallers = inbound.requestCert && inbound.rejectUnauthorized
+    const mistakes = [
+      ...(outbound.rejectUnauthorized ? findUsageMistakes(inbound, 'serverAuth') : []),
+      ...(verifiesCallers ? findUsageMistakes(outbound, 'clientAuth') : []),
+    ]
     for (const each of mistakes) this.#warn(`node ${this.nodeId} ${each}`, 'CERTIFICATE_USAGE')
   }
 
