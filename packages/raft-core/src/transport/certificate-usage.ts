@@ -3,39 +3,41 @@
  * would otherwise show only after several members have restarted.
  */
 import { quote } from '../warnings.ts'
-import { findChain, parseCertificates } from './certificate-chain.ts'
+import { type Certificate, findChain, parseCertificates } from './certificate-chain.ts'
 
 const USAGES = { serverAuth: '1.3.6.1.5.5.7.3.1', clientAuth: '1.3.6.1.5.5.7.3.2' } as const
 
 /** @internal */
 export type CertificateUsage = keyof typeof USAGES
 
+interface PemOptions {
+  readonly cert?: unknown
+  readonly ca?: unknown
+}
+
 /**
- * A certificate without the extension, which Node calls `keyUsage`, is valid for all usages.
+ * Returns the certificates and issuers that exclude `usage`. OpenSSL checks both. A certificate
+ * without the extension, which Node calls `keyUsage`, is valid for all usages.
  *
  * @internal
  */
-export function excludesUsage(
-  { keyUsage }: { readonly keyUsage?: readonly string[] | undefined },
+export function findUnusableCertificates(
+  { cert, ca }: PemOptions,
   usage: CertificateUsage,
-): boolean {
-  return keyUsage?.includes(USAGES[usage]) === false
-}
-
-/** Returns a warning for each certificate or issuer that excludes `usage`. OpenSSL checks both. */
-export function findUsageMistakes(
-  { cert, ca }: { readonly cert?: unknown; readonly ca?: unknown },
-  usage: CertificateUsage,
-): string[] {
-  const direction = usage === 'serverAuth' ? 'to' : 'from'
-  const mistakes = [cert]
+): Certificate[] {
+  return [cert]
     .flat()
     .flatMap((chain) => findChain(parseCertificates(chain), parseCertificates(ca)))
-    .filter((certificate) => excludesUsage(certificate, usage))
-    .map(
-      ({ subject = '' }) =>
-        `depends on the certificate ${quote(subject)}, whose extended key usage lacks ${usage}. Open connections keep working, but new ones ${direction} this node fail. Reissue it with ${usage}`,
-    )
+    .filter(({ keyUsage }) => keyUsage?.includes(USAGES[usage]) === false)
+}
+
+/** Returns a warning for each certificate or issuer that excludes `usage`. */
+export function findUsageMistakes(tls: PemOptions, usage: CertificateUsage): string[] {
+  const direction = usage === 'serverAuth' ? 'to' : 'from'
+  const mistakes = findUnusableCertificates(tls, usage).map(
+    ({ subject = '' }) =>
+      `depends on the certificate ${quote(subject)}, whose extended key usage lacks ${usage}. Open connections keep working, but new ones ${direction} this node fail. Reissue it with ${usage}`,
+  )
   // A self-signed certificate is also its own issuer.
   return [...new Set(mistakes)]
 }

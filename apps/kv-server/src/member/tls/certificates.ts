@@ -1,5 +1,5 @@
 /** Loads certificates, keys, CAs and revocation lists, and reloads them when the files change. */
-import { X509Certificate } from 'node:crypto'
+import type { X509Certificate } from 'node:crypto'
 import { createSecureContext, type SecureContextOptions } from 'node:tls'
 import { fileWatcher } from '@coracle/cluster/file-watcher'
 import { trustAuthorities } from '@coracle/etcd-client'
@@ -149,13 +149,13 @@ async function readMaterial(config: TlsConfig): Promise<Material> {
   const revocationLists =
     crlFile === null ? [] : await readRevoked(crlFile).catch(blameFlags(flags.crl))
   const warnings = [
-    ...certificateWarnings(new X509Certificate(pair.cert), {
+    ...certificateWarnings(listening, {
       file: config.certFile,
       purposes: side === 'members' && config.calling === null ? BOTH : ['serverAuth'],
     }),
     ...(config.calling === null
       ? []
-      : certificateWarnings(new X509Certificate(callingPair.cert), {
+      : certificateWarnings(calling, {
           file: config.calling.certFile,
           purposes: ['clientAuth'],
         })),

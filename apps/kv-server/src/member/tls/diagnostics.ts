@@ -1,8 +1,8 @@
 /** Builds readable error messages for rejected certificates and failed TLS handshakes. */
-import type { X509Certificate } from 'node:crypto'
+import { X509Certificate } from 'node:crypto'
 import type { Socket } from 'node:net'
 import { TLSSocket } from 'node:tls'
-import { type CertificateUsage, excludesUsage } from '@coracle/raft-core/transport'
+import { type CertificateUsage, findUnusableCertificates } from '@coracle/raft-core/transport'
 import type { TlsConfig } from '../config/tls.ts'
 
 /** Formats a certificate for messages, such as `CN=etcd-1 (serial number 0A, issued by CN=ca)`. */
@@ -53,18 +53,20 @@ function describeVerifyCode(
 
 /** Returns warnings if clients or peers will reject this member's certificate. */
 export function certificateWarnings(
-  certificate: X509Certificate,
+  tls: { readonly cert: string | Buffer; readonly ca?: unknown },
   { file, purposes }: { readonly file: string; readonly purposes: readonly CertificateUsage[] },
 ): readonly string[] {
-  const time = checkValidityPeriod(certificate, new Date())
-  const missing = purposes.filter((purpose) => excludesUsage(certificate, purpose))
-  return [
-    ...(time === null ? [] : [time]),
-    ...missing.map((purpose) => `is not valid for ${purpose}`),
-  ].map(
-    (what) =>
-      `connections will fail with ${file}: the certificate of ${nameCertificate(certificate)} ${what}`,
+  const describe = (certificate: X509Certificate, what: string): string =>
+    `connections will fail with ${file}: the certificate of ${nameCertificate(certificate)} ${what}`
+  const leaf = new X509Certificate(tls.cert)
+  const time = checkValidityPeriod(leaf, new Date())
+  const unusable = purposes.flatMap((purpose) =>
+    findUnusableCertificates(tls, purpose).map((each) =>
+      describe(each as X509Certificate, `is not valid for ${purpose}`),
+    ),
   )
+  // A self-signed certificate is also its own issuer.
+  return [...(time === null ? [] : [describe(leaf, time)]), ...new Set(unusable)]
 }
 
 function checkValidityPeriod({ validFrom, validTo }: X509Certificate, now: Date): string | null {

@@ -158,7 +158,16 @@ describe('certificate validation errors', () => {
       ])
     }
     const purposes = ['serverAuth', 'clientAuth'] as const
-    expect(certificateWarnings(new X509Certificate(good.cert), { file: 'x', purposes })).toEqual([])
+    expect(certificateWarnings(good, { file: 'x', purposes })).toEqual([])
+  })
+
+  test('an issuer whose extended key usage lacks clientAuth causes a warning', () => {
+    const issuer = certify('limited', '127.0.0.1', 'root', undefined, ['serverAuth']).cert
+    const { cert } = certify('leaf', '127.0.0.1', 'limited')
+    for (const tls of [{ cert: `${cert}\n${issuer}` }, { cert, ca: issuer }])
+      expect(
+        certificateWarnings(tls, { file: 'x', purposes: ['serverAuth', 'clientAuth'] }),
+      ).toEqual([expect.stringMatching(/certificate of CN=limited .* not valid for clientAuth$/)])
   })
 })
 
