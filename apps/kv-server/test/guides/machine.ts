@@ -1,10 +1,11 @@
 /** Simulates the hosts in the guides with local directories and ports. */
-import { readFile } from 'node:fs/promises'
-import { join } from 'node:path'
+import { existsSync, readFileSync } from 'node:fs'
 import { parseEnv } from 'node:util'
 import { type MemberProcess, startMember } from '../../src/tools/processes/index.ts'
 import { builtProgram } from '../support/members.ts'
 import { CORACLE, shell } from './guide.ts'
+
+const UNIT = readFileSync(new URL('../../deploy/coracle.service', import.meta.url), 'utf8')
 
 export class Machine {
   readonly root: string
@@ -29,7 +30,7 @@ export class Machine {
         return `127.0.0.1:${this.#ports[(Number(host) - 1) * 3 + Number(port) - 2379]}`
       })
       .replaceAll(/10\.0\.0\.\d/g, '127.0.0.1')
-      .replaceAll(/\/(etc|var\/lib)\//g, `${this.root}$&`)
+      .replaceAll(/\/(etc|run|var\/lib)\//g, `${this.root}$&`)
   }
 
   /** Runs a code block, emulating systemd and skipping commands that require root. */
@@ -57,7 +58,10 @@ export class Machine {
   async #systemctl(command: string): Promise<void> {
     if (/ (stop|restart) /.test(command)) await this.#service?.[Symbol.asyncDispose]()
     if (command.includes(' stop ')) return
-    const env = { ...parseEnv(await readFile(join(this.root, 'etc/coracle.env'), 'utf8')) }
+    const files = this.here(UNIT)
+      .match(/(?<=^EnvironmentFile=-).*/gm)!
+      .filter(existsSync)
+    const env = { ...parseEnv(files.map((file) => readFileSync(file, 'utf8')).join('\n')) }
     this.#service = startMember({ program: builtProgram('main'), flags: [], env })
     if (!command.includes('--no-block')) await this.ready()
   }

@@ -48,7 +48,8 @@ const greetingAt = (host: number): Promise<string> =>
 const hasTools = process.platform === 'linux' && isInstalled('openssl')
 
 describe.runIf(hasTools)('operations guides', () => {
-  const [certificates, start, connect, addUsers, putAsApp] = blocksOf('operate/machines')
+  const [certificates, configure, bootstrap, connect, addUsers, putAsApp] =
+    blocksOf('operate/machines')
   const [save, stop, restore] = ['snapshot save', 'systemctl stop', 'snapshot restore'].map(
     (text) => blocksOf('operate/backup').find((block) => block.includes(text)),
   )
@@ -68,7 +69,8 @@ describe.runIf(hasTools)('operations guides', () => {
     await mkdir(own.root)
     await own.run(certificates)
     for (const [name, member] of members) await copy(name, member, 'etc/coracle')
-    await onEach(start)
+    await onEach(`mkdir /run/\n${configure}`)
+    await onEach(bootstrap)
     await own.run(connect)
   })
 
@@ -76,6 +78,23 @@ describe.runIf(hasTools)('operations guides', () => {
     await own.run(addUsers)
     expect(await own.run(putAsApp)).toBe('OK\n')
     await expect(own.run(putAsApp?.replace('app/', 'other/'))).rejects.toThrow('permission denied')
+  })
+
+  test('the documented service creates no cluster if its volumes are mounted late', async () => {
+    await onEach(stop)
+    for (const [, member] of members) await member.run('mv /var/lib/coracle /var/lib/unmounted')
+    await Promise.all(
+      members.map(([, member]) =>
+        expect(member.run('systemctl start coracle\n')).rejects.toThrow(
+          'cannot fetch cluster info',
+        ),
+      ),
+    )
+    await onEach(`rm -rf /var/lib/coracle
+mv /var/lib/unmounted /var/lib/coracle
+systemctl start coracle
+`)
+    expect(await greetingAt(1)).toBe('hello\n')
   })
 
   test('the documented certificate renewal works without a restart', async () => {
