@@ -26,7 +26,8 @@ export function levelStorage(
 
 /**
  * Creates one LevelDB or RocksDB directory for many Raft groups, whose concurrent writes share a sync.
- * `createIfMissing` applies to the directory: set it to false after the first start.
+ * `createIfMissing` applies to the directory: set it to false in a service, and create the directory in
+ * a separate step that calls `list`.
  *
  * @example
  * await using disk = sharedLevelStorage({ location: 'data' })

@@ -146,6 +146,16 @@ test('deleting a small group removes its records without a forced compaction', a
   expect(compactRange).not.toHaveBeenCalled()
 })
 
+test('listing the groups creates a directory that opens without createIfMissing', async () => {
+  {
+    await using disk = open()
+    await disk.list()
+  }
+  await using disk = open({ createIfMissing: false })
+  await write(disk, 'a')
+  expect(await disk.list()).toEqual(['a'])
+})
+
 test('a missing group or directory is not created without createIfMissing', async () => {
   await expect(open({ createIfMissing: false }).list()).rejects.toMatchObject({ code: 'CORRUPT' })
   await using disk = open()

@@ -58,7 +58,7 @@ export function lostDataError(location: string): StorageError {
   const advice =
     `${REPLACE_ADVICE} if it has run before: start a node with a new id, and call replaceMember on the ` +
     'leader, or move the groups of a host to it. Without a quorum, recover another member instead. ' +
-    'If it has never run, pass createIfMissing: true for its first start only'
+    'If it has never run, create its data in a separate step that exits, with createIfMissing: true'
   return new StorageError('CORRUPT', message, { location, advice })
 }
 

@@ -222,7 +222,9 @@ test('a node that has failed for another reason is not rejected, and may be rest
 test('the error for a missing directory explains both the first start and the replacement', () => {
   expect(lostDataError('data')).toMatchObject({
     code: 'CORRUPT',
-    message: expect.stringMatching(/data is missing.*replaceMember.*createIfMissing: true/),
+    message: expect.stringMatching(
+      /data is missing.*replaceMember.*separate step.*createIfMissing: true/,
+    ),
   })
 })
 

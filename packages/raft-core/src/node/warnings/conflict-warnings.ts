@@ -50,7 +50,7 @@ export class ConflictWarnings {
       `node ${this.#raft.id} has voted in an existing cluster, although it has no log. That is expected ` +
         'at its first start. If it has run before, its data is lost, and its vote can discard ' +
         'acknowledged writes: stop it, and call replaceMember. To prevent this, open the storage with ' +
-        'createIfMissing: false after the first start',
+        'createIfMissing: false, and create the data in a separate step',
       'VOTED_WITHOUT_LOG',
     )
   }
