@@ -251,6 +251,9 @@ describe.runIf(['sh', 'curl', 'openssl'].every(isInstalled))("the page's command
     ] as const)
       await expect.poll(() => leader.run(script).catch(String), PATIENCE).toContain(error)
     expect((await statusOf(leader)).membership.peers).toHaveLength(3)
+    await expect
+      .poll(() => leader.run(command('/remove')).catch(String), PATIENCE)
+      .toContain('MEMBERSHIP_CHANGE_REFUSED e is not a member\n')
 
     const url = `http://127.0.0.1:${leader.port}/value?key=large`
     const bytes = Buffer.alloc(1024 * 1024, 0xff)
