@@ -158,7 +158,7 @@ class PeerTransport<Tls extends PeerTls> implements NetworkTransport<Tls> {
     this.#callers = new CallerVerifier({ options, isConnected, clock })
     this.#expiry = new CertificateExpiry(`node ${options.id}`, clock, this.#warn)
     this.#duplicates =
-      wire.callSelf && new DuplicateProbe(wire.callSelf, clock, this.#stopped.signal)
+      wire.callSelf && new DuplicateProbe(wire.callSelf, clock, this.#stopped.signal, this.#warn)
   }
 
   get nodeId(): NodeId {

@@ -11,13 +11,13 @@ test.each([
   ['refused: wrong node: the peer wants to reach a, this is b', false],
 ])('the response "%s" means %s', async (response, expected) => {
   const call = () => Promise.reject(new Error(response))
-  const probe = new DuplicateProbe(call, virtualTime(), new AbortController().signal)
+  const probe = new DuplicateProbe(call, virtualTime(), new AbortController().signal, vi.fn())
   expect(await probe.finds('x')).toBe(expected)
 })
 
 test('concurrent probes of an unresponsive address share one call, and time out', async () => {
   const call = vi.fn<CallSelf>(hang)
-  const probe = new DuplicateProbe(call, virtualTime(), new AbortController().signal)
+  const probe = new DuplicateProbe(call, virtualTime(), new AbortController().signal, vi.fn())
   const results = Promise.all([probe.finds('x'), probe.finds('x')])
   await pass(5_000)
   expect(await results).toEqual([false, false])
@@ -32,7 +32,13 @@ describe('with a slow name lookup', () => {
       await unlessAborted(found, signal)
       throw new Error('duplicate node id: the peer claims to be a, which is this node')
     }
-    return new DuplicateProbe(call, virtualTime(), new AbortController().signal, () => found)
+    return new DuplicateProbe(
+      call,
+      virtualTime(),
+      new AbortController().signal,
+      vi.fn(),
+      () => found,
+    )
   }
 
   test.each([
@@ -62,4 +68,20 @@ describe('with a slow name lookup', () => {
     await pass(6_000)
     expect(await results).toEqual([false, true])
   })
+})
+
+test.each([
+  ['hangs', false, ['COPY_CHECK_INCOMPLETE']],
+  ['EAI_AGAIN', false, ['COPY_CHECK_INCOMPLETE']],
+  ['ENOTFOUND', false, []],
+  ['hangs', true, []],
+])('a lookup with the result %s (best effort: %s) warns %j', async (code, isBestEffort, codes) => {
+  const error = Object.assign(new Error(code), { code })
+  const lookUp = () => (code === 'hangs' ? new Promise<never>(() => {}) : Promise.reject(error))
+  const warned: string[] = []
+  const warn = (_: string, each: string) => void warned.push(each)
+  const probe = new DuplicateProbe(hang, virtualTime(), new AbortController().signal, warn, lookUp)
+  const finding = probe.finds('a.test:1', isBestEffort)
+  await pass(10_000)
+  expect([await finding, warned]).toEqual([false, codes])
 })
