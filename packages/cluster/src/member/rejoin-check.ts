@@ -1,5 +1,7 @@
 import { RaftError } from '@coracle/raft-core'
 import { type RejectionRecord, withoutRejection } from '@coracle/raft-core/internal'
+import { describeFailedLookup } from '@coracle/raft-core/transport'
+import type { Network } from '../network/network.ts'
 import {
   hasData,
   MAX_CALLERS,
@@ -10,6 +12,7 @@ import {
 import { checkRejoin, findDisputant } from '../protocol/rejoin.ts'
 import {
   isConfirmed,
+  listFormerAddresses,
   listProbeTargets,
   type RejoinState,
   toClaim,
@@ -26,6 +29,9 @@ import { WaitingLog } from './waiting-log.ts'
  */
 const MAX_EXTRA_ROUNDS = 2
 
+/** A lookup takes five seconds if the first name server is down. */
+const MAX_LOOKUP_MS = 10_000
+
 interface Round {
   /** The callers that were known when the probes were sent. */
   readonly callers: ReadonlyMap<string, string>
@@ -39,6 +45,7 @@ interface Round {
 export class RejoinCheck {
   readonly #context: MemberContext
   readonly #rejection: RejectionRecord
+  readonly #network: Network
   readonly #sinceMs: number
   /**
    * The process ID of each non-member that has contacted this member and has existing data, by
@@ -46,11 +53,13 @@ export class RejoinCheck {
    */
   readonly #callers = new Map<string, string>()
   readonly #silentCallers = new Set<string>()
+  readonly #lookedUp = new Set<string>()
   #conflicts: Replies = new Map()
 
-  constructor(context: MemberContext, rejection: RejectionRecord) {
+  constructor(context: MemberContext, rejection: RejectionRecord, network: Network) {
     this.#context = context
     this.#rejection = rejection
+    this.#network = network
     this.#sinceMs = context.settings.environment.now()
   }
 
@@ -130,6 +139,7 @@ export class RejoinCheck {
       for (const address of contacts.named) lifetime.spawn(this.#probe(address, ask(address)))
     })
     try {
+      await this.#lookUpFormerAddresses(previous)
       await contacts.resolve()
       const callers = new Map(this.#callers)
       const addresses = [...listProbeTargets(this.#toState(previous)), ...callers.keys()]
@@ -142,6 +152,22 @@ export class RejoinCheck {
       return { callers, replies }
     } finally {
       stopCalling()
+    }
+  }
+
+  /**
+   * A probe's timeout includes the name lookup. If a slow lookup hid their originals, two copies
+   * would take each other's replies as proof that the cluster has moved.
+   */
+  async #lookUpFormerAddresses(replies: Replies): Promise<void> {
+    const { self, settings, lifetime, presence } = this.#context
+    for (const address of listFormerAddresses(self, presence.reply, replies)) {
+      if (this.#network.lookUp === undefined || this.#lookedUp.has(address)) continue
+      this.#lookedUp.add(address)
+      const lookup = Promise.allSettled([this.#network.lookUp(address)])
+      const [result] = (await lifetime.within(MAX_LOOKUP_MS, lookup)) ?? []
+      if (result?.status !== 'fulfilled')
+        settings.warnings.forward(describeFailedLookup(address), 'COPY_CHECK_INCOMPLETE')
     }
   }
 

@@ -119,7 +119,7 @@ async function start<Result>(
   }
 
   const bootstrap = data.isEmpty ? new Bootstrap(context) : null
-  const rejoinCheck = data.isEmpty || isAlone ? null : new RejoinCheck(context, rejection)
+  const rejoinCheck = data.isEmpty || isAlone ? null : new RejoinCheck(context, rejection, network)
   stage = bootstrap ?? rejoinCheck ?? stage
   const admission = await bootstrap?.admission()
   const checked: Replies = (await rejoinCheck?.check()) ?? new Map()

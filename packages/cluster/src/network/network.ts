@@ -6,6 +6,13 @@ import type { NodeId, Transport } from '@coracle/raft-core'
  */
 export interface Network {
   attach(endpoint: Endpoint): Port
+  /**
+   * Looks up the host of an address, so that the lookup does not use up a later request's timeout.
+   * Rejects if it is unknown whether the host exists.
+   *
+   * @internal
+   */
+  lookUp?(address: string): Promise<void>
 }
 
 /** The identity and request handler that a member registers with a network. */

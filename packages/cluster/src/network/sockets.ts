@@ -61,6 +61,7 @@ export async function socketNetwork(options: SocketOptions, cluster: Cluster): P
   const listen = parseHostAndPort(options.listen ?? cluster.address)
   const { initial: tls, watch } = await resolveTls(options, cluster.log)
   return {
+    lookUp,
     attach(endpoint) {
       const client = new HttpClient(tls, endpoint.timeoutMs)
       const names = new Names()
@@ -91,6 +92,18 @@ export async function socketNetwork(options: SocketOptions, cluster: Cluster): P
         },
       }
     },
+  }
+}
+
+async function lookUp(address: string): Promise<void> {
+  const { host } = parseHostAndPort(address)
+  if (isIP(host) !== 0) return
+  try {
+    await lookUpHost(host)
+    // Using a known name starts a refresh and briefly waits for it, which would exceed a short timeout.
+    await lookUpHost(host)
+  } catch (error) {
+    if ((error as NodeJS.ErrnoException).code !== 'ENOTFOUND') throw error
   }
 }
 

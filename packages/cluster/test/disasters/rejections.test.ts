@@ -1,7 +1,7 @@
 import { copyStorage } from '@coracle/raft-core'
 import { memoryDisk } from '@coracle/storage-memory'
 import { eventually } from '@coracle/test-clock'
-import { expect, test } from 'vitest'
+import { expect, test, vi } from 'vitest'
 import { type ClusterOptions, type Network, recoverMember } from '../../src/index.ts'
 import { findLeader, type Machine, startFleet, votersAt } from '../machines.ts'
 import { start } from '../support.ts'
@@ -43,6 +43,42 @@ test('a rejected copy does not replace its original, unless the operator clears 
   await copy.start({ clearRejection: tokenIn(error) })
   expect(await count(copy)).toBe(2)
   await eventually(() => expect(votersAt(copy)).toBe('bcd'))
+})
+
+test('a copy waits for a slow lookup of its original', async () => {
+  const { machines, network } = await startFleet()
+  const [a, , , copy] = machines
+  await copyRunning(a, copy)
+  let isKnown = false
+  const slow: Network = {
+    lookUp: async () => void (await sleep(7_000).then(() => (isKnown = true))),
+    attach(endpoint) {
+      const port = network.attach({ ...endpoint, id: `copy of ${endpoint.id}` })
+      const request: typeof port.request = (address, text) =>
+        isKnown ? port.request(address, text) : Promise.reject(new Error('timed out'))
+      return { ...port, request }
+    },
+  }
+  const signal = new AbortController()
+  const log: ClusterOptions['log'] = ({ type }) => void (type === 'waiting' && signal.abort())
+  const starting = copy.start({ network: slow, log, signal: signal.signal })
+  await expect(starting).rejects.toMatchObject({ reason: 'copy', runningAt: 'a' })
+})
+
+test('only a member with a new address waits for a lookup, and warns if it hangs', async () => {
+  const { machines, network } = await startFleet()
+  const [a, , , moved] = machines
+  const lookUp = vi.fn(() => new Promise<void>(() => {}))
+  await crashAll([a])
+  await a.member.stopped
+  await a.start({ network: { ...network, lookUp } })
+  expect(lookUp).not.toHaveBeenCalled()
+  await crashAll([a])
+  await a.member.stopped
+  await copyDisk(a, moved)
+  await moved.start({ network: { ...network, lookUp } })
+  expect(lookUp.mock.calls).toEqual([['a']])
+  expect(moved.warnings).toContain('stored address "a" timed out or failed')
 })
 
 test('clearRejection must be a token', async () => {
