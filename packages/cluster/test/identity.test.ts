@@ -58,6 +58,27 @@ test('detects a copied data directory when the original member runs release 0.2'
   expect(() => awaited('x', { a: { ...replyOf('a', 1), from: undefined } })).toThrow('is a copy')
 })
 
+test('a running member that finds a duplicate stores nothing, so its reason is temporary', async () => {
+  const network = virtualNetwork()
+  const events: LogEvent[] = []
+  const log = (event: LogEvent) => events.push(event)
+  const { node, stopped } = await start({ network, address: 'a', founders: ['a'], join: 'b', log })
+  const peer = { id: 'b', address: 'b' }
+  let reply = ''
+  const port = network.attach({ ...peer, timeoutMs: 0, reply: async () => reply })
+  const probe = JSON.stringify({ type: 'announce', cluster: 'coracle', peer })
+  const own = JSON.parse(await port.request('a', probe)) as MemberReply
+  reply = JSON.stringify({
+    ...own,
+    from: { ...own.from, address: 'b', process: 'copy' },
+    membership: { ...own.membership, peers: [{ id: node.id, address: 'b' }] },
+    membershipIndex: own.membershipIndex + 1,
+  })
+  expect(await stopped).toMatchObject({ reason: 'already-running', runningAt: 'b' })
+  const advice = /Leave the original.*restart the process/
+  await eventually(() => expect(events.at(-1)?.message).toMatch(advice))
+})
+
 test('the leader ignores a join request with a different cluster ID', async () => {
   const network = virtualNetwork()
   const { node, health } = await start({ network, address: 'a', founders: ['a'] })

@@ -47,14 +47,19 @@ function everyMember({ peers, removed }: Membership): readonly Peer[] {
 /**
  * Throws if another process has this member's ID, because duplicate members could vote twice in one
  * term (§5.2). Does not throw in the original process, which is identified by its address in the
- * membership. If the other process runs at the address in the membership, the error's reason is
- * `copy`.
+ * membership. The error's reason is `copy` only if the other process runs at that address, and the
+ * caller will store the rejection.
  */
-export function throwIfCopy(self: Peer, listedAddress: string | undefined, replies: Replies): void {
+export function throwIfCopy(
+  self: Peer,
+  listedAddress: string | undefined,
+  replies: Replies,
+  { willStore = false }: { readonly willStore?: boolean } = {},
+): void {
   if (listedAddress === self.address) return
   const others = [...replies].flatMap(([at, reply]) => (repliesAs(self.id, at, reply) ? at : []))
   if (others.length === 0) return
-  if (listedAddress !== undefined && others.includes(listedAddress)) {
+  if (willStore && listedAddress !== undefined && others.includes(listedAddress)) {
     const message = `member ${self.id} also runs at ${listedAddress}, so this directory is a copy`
     throw new RaftError('WRONG_STORAGE', message, { reason: 'copy', runningAt: listedAddress })
   }

@@ -32,7 +32,7 @@ export function checkRejoin(situation: RejoinState): string | null {
   const { self, own, replies } = situation
   throwIfRemoved(self, replies)
   const newest = newestReply([own, ...repliesOfCluster(own, replies)])
-  throwIfCopy(self, findAddress(self.id, newest), replies)
+  throwIfCopy(self, findAddress(self.id, newest), replies, { willStore: true })
   return (
     checkPeerClusters(situation) ??
     checkSplitBrain(situation) ??
