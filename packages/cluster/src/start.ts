@@ -20,7 +20,9 @@ import { startInWorker } from './thread/main/start-in-worker.ts'
  * - `REMOVED` if the member was removed from the cluster.
  * - `WRONG_STORAGE` if the storage belongs to another cluster, was copied from a running member, or is known
  *   to have lost entries. In the last two cases, it stays rejected; see `clearRejection`. A restart can
- *   help only if the error's `reason` is `already-running`.
+ *   help only if the error's `reason` is `already-running` or `other-cluster`.
+ * - An `InvariantError` with the `reason` `lost-log`, and no `code`, if the member learns during its start
+ *   that it has lost entries. Its storage is then rejected.
  * - Any error from `startNode`.
  *
  * @example

@@ -48,6 +48,12 @@ test('a member can rejoin even if one seed peer belongs to another cluster', () 
   expect(() => awaited('a', { b: replyOf('b', 2), c: replyOf('c', 2) })).toThrow('another cluster')
 })
 
+test('another cluster at the addresses of the peers is a temporary reason', () => {
+  expect(() => awaited('a', { b: replyOf('b', 2), c: replyOf('c', 2) })).toThrow(
+    expect.objectContaining({ code: 'WRONG_STORAGE', reason: 'other-cluster' }),
+  )
+})
+
 test('a member whose address has changed does not start until it can reach a peer', () => {
   expect(awaited('a', { b: DOWN, c: DOWN })).toBeNull()
   expect(awaited('x', { a: DOWN, b: DOWN, c: DOWN })).toMatch(/moved from a.*new addresses/)

@@ -45,10 +45,11 @@ export type RaftErrorCode =
  * | reason | meaning | can a restart help? |
  * |---|---|---|
  * | `already-running` | another process runs as this member, possibly its predecessor | yes, after that process exits |
+ * | `other-cluster` | the configured peers belong to another cluster | yes, after those peers have stopped |
  * | `copy` | the storage is a copy of another process's storage | no |
  * | `lost-log` | the storage lacks writes that a peer has seen | no |
  */
-export type WrongStorageReason = 'already-running' | 'copy' | 'lost-log'
+export type WrongStorageReason = 'already-running' | 'other-cluster' | 'copy' | 'lost-log'
 
 /**
  * The error thrown when a Raft operation fails. Match on `code`, because the message may change

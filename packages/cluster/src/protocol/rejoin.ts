@@ -26,7 +26,7 @@ import {
 
 /**
  * Runs the startup checks. Returns the reason why startup must wait, or null if the node may start.
- * Throws if the member can never start with its current data.
+ * Throws if the member's data is a copy, or does not belong with its peers.
  */
 export function checkRejoin(situation: RejoinState): string | null {
   const { self, own, replies } = situation
@@ -64,7 +64,11 @@ function checkPeerClusters({ self, own, founders, contacts, replies }: RejoinSta
   const unreachable = describeUnreachable(pick(contacts, replies))
   if (unreachable.length > 0)
     return `its other configured peers, because ${conflict}${listReasons(unreachable)}. ${instructions}`
-  throw new RaftError('WRONG_STORAGE', `${self.address} cannot start: ${conflict}. ${instructions}`)
+  throw new RaftError(
+    'WRONG_STORAGE',
+    `${self.address} cannot start: ${conflict}. ${instructions}`,
+    { reason: 'other-cluster' },
+  )
 }
 
 /**
