@@ -191,11 +191,28 @@ describe('hosts at new addresses', () => {
     await expect(startCopy(hosts, 'a')).rejects.toMatchObject({ runningAt: 'a' })
   })
 
-  test('store no rejection if they have run at their address before', async () => {
+  /** Leaves a stopped after a run at its new address. Its unloaded group has the former address. */
+  async function moveUnloaded() {
+    const hosts = await Hosts.start('abc', { unloadAfterMs: 1_000 })
+    await hosts.at('a').create('room', ['a', 'b', 'c'])
+    await until(() => hosts.at('a').status().unloaded === 1)
+    await hosts.stop('abc')
+    await startCopy(hosts, 'nowhere')
+    await hosts.stop('a')
+    return hosts
+  }
+
+  test('store the rejection even if they have once started while the original was down', async () => {
     const hosts = await startWithRoom()
     await hosts.stop('abc')
     await startCopy(hosts, 'nowhere')
     await hosts.stop('a')
+    for (const original of ['a', 'nowhere'])
+      await expect(startCopy(hosts, original)).rejects.toMatchObject({ reason: 'copy' })
+  })
+
+  test('store no rejection because of the former address in an unloaded group', async () => {
+    const hosts = await moveUnloaded()
     await expect(startCopy(hosts, 'a')).rejects.toMatchObject({ reason: 'already-running' })
     await expect(startCopy(hosts, 'nowhere')).resolves.toBeDefined()
   })

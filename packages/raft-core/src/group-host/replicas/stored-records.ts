@@ -31,6 +31,11 @@ export function recordOf(
   return isUnloaded(stored) && stored.unloadedIn === epoch && !isChanged ? stored : asLoaded(stored)
 }
 
+/** Whether the replica was stored as unloaded, even if this run will load it. */
+export function wasUnloaded({ record }: CatalogEntry): boolean {
+  return record !== null && isUnloaded(parseRecord(record))
+}
+
 /** Release 0.8 notes a pending deletion in the record, and not in its tombstone. */
 function parseRecord(json: string): GroupRecord {
   const parsed = JSON.parse(json) as GroupRecord & { readonly isDeleting?: boolean }
