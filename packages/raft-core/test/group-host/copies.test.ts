@@ -232,6 +232,18 @@ describe('hosts at new addresses', () => {
     ])
   })
 
+  test('do not wait for a slow lookup of the former address in an unloaded group', async () => {
+    const hosts = await moveUnloaded()
+    const calls: unknown[] = []
+    const isRunningAt = async (...call: unknown[]) => (calls.push(call), false)
+    const transport = { ...hosts.network.transport('a'), isRunningAt }
+    await hosts.start('a', { peers: peersOf('abc', 'abc'), transport })
+    expect(calls).toEqual([
+      ['new-a', { isBestEffort: true }],
+      ['a', { isBestEffort: true }],
+    ])
+  })
+
   test('use the stored addresses of the hosts that their peers omit', async () => {
     const hosts = await startWithRoom()
     await hosts.stop('abc')
