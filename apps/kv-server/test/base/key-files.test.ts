@@ -87,6 +87,15 @@ test.each(['ff', '8001', 'c0ffee0123456789abcdef'])(
   },
 )
 
+test.each([
+  ['0080', '80'],
+  ['fb', '00fb'],
+])('a list with the serial number %s does not revoke %s', async (...serials) => {
+  const certs = serials.map((hex) => renumber(files, Uint8Array.from(Buffer.from(hex, 'hex'))))
+  const [list] = await readRevoked(authority.revoke('list.pem', [{ cert: certs[0]! }]))
+  expect(certs.map((pem) => list?.revokes(new X509Certificate(pem)))).toEqual([true, false])
+})
+
 test('reads every revocation list in a file, and rejects a truncated one', async () => {
   const list = readFileSync(authority.revoke('list.pem', [files]), 'utf8')
   const read = (...lists: string[]) => readRevoked(authority.write('lists.pem', lists.join('\n')))

@@ -87,8 +87,8 @@ export class Authority implements Disposable {
     const { notBefore } = validity()
     const revokedCertificates = files.map(({ cert }) => {
       const { raw, serialNumber } = new X509Certificate(cert)
-      // Parsing is too slow for a long list, but Node does not encode a negative number as DER does.
-      const serial = serialNumber.startsWith('-')
+      // Parsing is too slow for a long list, but Node does not encode the sign as DER does.
+      const serial = /^-|^[89A-F].{0,11}$/.test(serialNumber)
         ? Buffer.from(AsnConvert.parse(raw, Certificate).tbsCertificate.serialNumber)
         : Buffer.from(serialNumber, 'hex')
       return new RevokedCertificate({
