@@ -90,8 +90,18 @@ export function inGroup(name: string, message: string): string {
   return `group ${JSON.stringify(name)}: ${message}`
 }
 
-export function namesGroup(name: string, message: string): boolean {
-  return message.startsWith(inGroup(name, ''))
+/** The group whose name the warning that is being emitted already has. */
+let namedGroup: string | undefined
+
+/** Emits a warning that names its group once, even if `warn` passes it to this function again. */
+export function warnInGroup(name: string, warn: Warn, message: string, code: WarningCode): void {
+  const outer = namedGroup
+  namedGroup = name
+  try {
+    warn(outer === name ? message : inGroup(name, message), code)
+  } finally {
+    namedGroup = outer
+  }
 }
 
 /**

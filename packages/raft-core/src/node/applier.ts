@@ -300,9 +300,12 @@ function commandsAmong(entries: readonly Entry[]): readonly Command[] {
 export function withEntries(error: unknown, commands: readonly Command[]): Error {
   const [from, to] = [commands[0]?.index, commands.at(-1)?.index]
   const note = `(while applying log ${from === to ? `entry ${from}` : `entries ${from} to ${to}`})`
-  if (!(error instanceof Error)) return new Error(`${String(error)} ${note}`, { cause: error })
+  if (!(error instanceof Error))
+    return withEntries(new Error(String(error), { cause: error }), commands)
   const { message, stack } = error
-  if (typeof message === 'string' && message.endsWith(note)) return error
+  // The property is enumerable, so that it also marks the copy that is sent to a worker thread.
+  if (Reflect.get(error, 'coracleNote') === note) return error
+  Reflect.set(error, 'coracleNote', note)
   const value = `${message} ${note}`
   // The message of a DOMException has no setter.
   if (!Reflect.set(error, 'message', value))

@@ -1,6 +1,7 @@
 /** Tests how a host starts, restarts and closes a replica. */
 import { describe, expect, test } from 'vitest'
 import type { GroupOptions } from '../../src/group-host/index.ts'
+import { nodeWarnings } from '../../src/node/warnings/node-warnings.ts'
 import { pass, until, virtualTime } from '../shared-transport/network.ts'
 import { text } from '../support/messages.ts'
 import { startRoom } from './hosts.ts'
@@ -15,6 +16,7 @@ describe('a replica', () => {
     const host = await (await startAlone()).restart({ start: start! })
     await expect(host.get('room')).rejects.toMatchObject({
       code: 'UNAVAILABLE',
+      message: expect.stringMatching(/^group "room": (?!group)/),
       cause: { name: 'TypeError', message: expect.stringContaining(advice) },
     })
     expect(host.status()).toMatchObject({ groups: 1, starting: 0, leading: 0, paused: 0 })
@@ -28,7 +30,9 @@ describe('a replica', () => {
         return { ...room, close: () => room.node.close().then(fail) }
       },
     })
-    for (const message of ['slow', 'group "room": slow']) given.onWarning!(message)
+    given.onWarning!('slow')
+    const onWarning = (message: string) => given.onWarning!(message)
+    nodeWarnings({ ...given, onWarning }).warn('slow', 'SLOW_WRITES')
     await host.close()
     expect(hosts.warnings).toEqual([
       'group "room": slow',

@@ -132,3 +132,9 @@ test('the entries are named once, and a thrown value that is not an error is the
   })
   expect(withEntries(42, entries).cause).toBe(42)
 })
+
+test('a copy of an error with its enumerable properties names the entries once', () => {
+  const error = withEntries('poison', commands(3, 2))
+  const copy = Object.assign(new Error(`wrapped: ${error.message}.`), error)
+  expect(withEntries(copy, commands(3, 2)).message).toBe(`wrapped: ${error.message}.`)
+})

@@ -9,7 +9,8 @@ import type { Waiting } from '../../node/requests.ts'
 import { storageMetrics } from '../../node/metrics/storage-metrics.ts'
 import { checkGroupName } from '../../shared-transport/packets.ts'
 import { AbortScope, unlessAborted } from '../../waiting.ts'
-import { inGroup, namesGroup, type Warn, warnUnknownOptions } from '../../warnings.ts'
+import { type Warn, warnUnknownOptions } from '../../warnings.ts'
+import { groupError, isGroupError } from '../rules/group-error.ts'
 import type { HostedGroup, RunningGroupHost } from '../contract.ts'
 import type { Host } from '../host.ts'
 import {
@@ -174,9 +175,9 @@ async function* streamBackup<Group extends HostedGroup>(
 function withGroup(name: string, error: unknown): unknown {
   // A write that has failed may still be on the disk.
   if (error instanceof StorageError && error.code === 'IO_FAILED')
-    return new RaftError('OUTCOME_UNKNOWN', inGroup(name, error.message), { cause: error })
-  if (!(error instanceof RaftError) || namesGroup(name, error.message)) return error
-  return new RaftError(error.code, inGroup(name, error.message), {
+    return groupError(name, 'OUTCOME_UNKNOWN', error.message, { cause: error })
+  if (!(error instanceof RaftError) || isGroupError(error)) return error
+  return groupError(name, error.code, error.message, {
     leader: error.leader,
     reason: error.reason,
     cause: error,

@@ -7,6 +7,7 @@ import { RECOVERY_TERM_STEP } from '../../protocol/removal.ts'
 import { formatReplicaId } from '../../shared-transport/replica-id.ts'
 import { type NodeId, ORIGIN } from '../../types.ts'
 import { inGroup } from '../../warnings.ts'
+import { groupError } from '../rules/group-error.ts'
 import type { HostContext } from '../context.ts'
 import type { HostedGroup, Move } from '../contract.ts'
 import { effectError } from '../rules/effects.ts'
@@ -206,7 +207,7 @@ export class Replica<Group extends HostedGroup> {
 
   /** Stops the replica, so that `view` is final. */
   async stopForDeletion(): Promise<void> {
-    await this.stop(new RaftError('REMOVED', inGroup(this.name, 'the replica was deleted')))
+    await this.stop(groupError(this.name, 'REMOVED', 'the replica was deleted'))
     await this.readLog()
   }
 
@@ -215,7 +216,7 @@ export class Replica<Group extends HostedGroup> {
    * identity. `move` is then recorded for the new group.
    */
   async recover(work: (storage: Storage) => Promise<unknown>, move?: Move): Promise<void> {
-    await this.stop(new RaftError('STOPPED', inGroup(this.name, 'the group is being recovered')))
+    await this.stop(groupError(this.name, 'STOPPED', 'the group is being recovered'))
     const { view } = this
     const term = (view?.term ?? 0) + RECOVERY_TERM_STEP
     const id = drawIdentity(this.#context.shared.environment, this.id, term)
@@ -258,7 +259,7 @@ export class Replica<Group extends HostedGroup> {
 
   /** Stops the replica permanently, and deletes its data. A failed deletion is retried in the background. */
   async discard(record: GroupRecord): Promise<void> {
-    await this.stop(new RaftError('REMOVED', inGroup(this.name, 'the replica was deleted')))
+    await this.stop(groupError(this.name, 'REMOVED', 'the replica was deleted'))
     await this.save(record)
     this.#savedIndex = 0
     await this.#deleteData().catch(() => {})
@@ -268,7 +269,7 @@ export class Replica<Group extends HostedGroup> {
   async stop(cause?: RaftError): Promise<void> {
     this.#context.shared.pacer.cancel(this.name)
     const { member } = this
-    this.#run?.stop(new RaftError('STOPPED', inGroup(this.name, 'the replica was stopped')))
+    this.#run?.stop(groupError(this.name, 'STOPPED', 'the replica was stopped'))
     if (cause !== undefined) member?.stop(cause)
     await this.#run?.ended
     this.#cancelRetry?.()
@@ -373,9 +374,10 @@ export class Replica<Group extends HostedGroup> {
     try {
       if (this.isUnloaded) await this.update({})
     } catch (cause) {
-      const message = inGroup(this.name, `it could not be loaded (${String(cause)})`)
-      this.#context.onFailure(message)
-      throw new RaftError('UNAVAILABLE', message, { cause })
+      const message = `it could not be loaded (${String(cause)})`
+      const error = groupError(this.name, 'UNAVAILABLE', message, { cause })
+      this.#context.onFailure(error.message)
+      throw error
     }
     this.start(hints)
   }
@@ -444,9 +446,9 @@ export class Replica<Group extends HostedGroup> {
   }
 
   #fail(cause: unknown, description: string): RaftError {
-    const message = inGroup(this.name, `${description}. The host retries in ${this.#retryMs} ms`)
-    this.failure = new RaftError('UNAVAILABLE', message, { cause })
-    this.#context.onFailure(message)
+    const message = `${description}. The host retries in ${this.#retryMs} ms`
+    this.failure = groupError(this.name, 'UNAVAILABLE', message, { cause })
+    this.#context.onFailure(this.failure.message)
     this.#retry()
     return this.failure
   }

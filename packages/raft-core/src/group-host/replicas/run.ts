@@ -7,7 +7,8 @@ import { GroupTransport } from '../../shared-transport/group-transport.ts'
 import { processOf } from '../../shared-transport/replica-id.ts'
 import { bootstrapMembership, type NodeId, type Peer } from '../../types.ts'
 import type { WarningCode } from '../../warning-codes.ts'
-import { inGroup, namesGroup } from '../../warnings.ts'
+import { inGroup, warnInGroup } from '../../warnings.ts'
+import { groupError } from '../rules/group-error.ts'
 import type { HostContext } from '../context.ts'
 import type { GroupOptions, HostedGroup } from '../contract.ts'
 import { initialIdentity } from '../rules/identity.ts'
@@ -130,7 +131,7 @@ export class Run<Group extends HostedGroup> {
   /** Closes a paused node without waking its group. It rejects requests from this call on. */
   async unload(): Promise<void> {
     const { raftGroup, pausing, member } = this.transport
-    const error = new RaftError('UNAVAILABLE', inGroup(this.#owner.name, UNLOADED))
+    const error = groupError(this.#owner.name, 'UNAVAILABLE', UNLOADED)
     if (raftGroup.unloading) raftGroup.unloading.error = error
     pausing?.noteUnload()
     this.stop(error)
@@ -182,8 +183,7 @@ export class Run<Group extends HostedGroup> {
         // A replica without data learns its leader's address from the leader.
         contacts: [{ id, address }],
         leaderPriority: leaderPriorityOf(name, this.#context.id),
-        onWarning: (message, code) =>
-          warn(namesGroup(name, message) ? message : inGroup(name, message), code as WarningCode),
+        onWarning: (message, code) => warnInGroup(name, warn, message, code as WarningCode),
         ...own,
       },
       name,

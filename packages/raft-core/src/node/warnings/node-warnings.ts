@@ -1,6 +1,12 @@
 import { warnOnRejection, warnThrough } from '../../callbacks.ts'
 import type { Transport } from '../../contracts/transport.ts'
-import { emitWarning, inGroup, type OnWarning, type SafeWarn, type Warn } from '../../warnings.ts'
+import {
+  emitWarning,
+  type OnWarning,
+  type SafeWarn,
+  type Warn,
+  warnInGroup,
+} from '../../warnings.ts'
 
 export interface NodeWarnings {
   /** For mistakes in the configuration. An exception from `onWarning` reaches the caller. */
@@ -22,10 +28,11 @@ export function nodeWarnings(options: {
   const group = options.transport?.raftGroup
   const emit: Warn =
     typeof onWarning === 'function' ? warnOnRejection('onWarning', onWarning) : emitWarning
-  const warn: Warn = (message, code) => {
-    if (group === undefined) emit(message, code)
-    else if (group.limitWarning === undefined) emit(inGroup(group.name, message), code)
-    else group.limitWarning(emit, inGroup(group.name, message), code)
-  }
+  const limited: Warn = (message, code) =>
+    group?.limitWarning === undefined
+      ? emit(message, code)
+      : group.limitWarning(emit, message, code)
+  const warn: Warn = (message, code) =>
+    group === undefined ? emit(message, code) : warnInGroup(group.name, limited, message, code)
   return { warn, report: warnThrough(warn) }
 }
