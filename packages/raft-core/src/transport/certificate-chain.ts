@@ -13,7 +13,15 @@ export interface Certificate {
 }
 
 interface NodeCrypto {
-  readonly X509Certificate: new (pem: string) => Certificate
+  readonly X509Certificate: new (encoded: string | Uint8Array) => Certificate
+}
+
+interface NodeTls {
+  createSecureContext(options: object): unknown
+  readonly TLSSocket: new (
+    socket: undefined,
+    options: object,
+  ) => { getCertificate(): { readonly raw: Uint8Array }; destroy(): void }
 }
 
 /** Returns the first certificate of `chain` with its issuers, which may be in `bundle`. */
@@ -48,6 +56,28 @@ export function parseCertificates(option: unknown): Certificate[] {
       return []
     }
   })
+}
+
+/** Returns the certificate in a `pfx` option, or nothing if it is invalid. Node does not expose its CAs. */
+export function parsePfx({
+  pfx,
+  passphrase,
+}: {
+  readonly pfx?: unknown
+  readonly passphrase?: unknown
+}): Certificate[] {
+  const { X509Certificate } = builtinModule('node:crypto') as NodeCrypto
+  const tls = builtinModule('node:tls') as NodeTls
+  try {
+    const secureContext = tls.createSecureContext({ pfx, passphrase })
+    const socket = new tls.TLSSocket(undefined, { secureContext })
+    const { raw } = socket.getCertificate()
+    socket.destroy()
+    return [new X509Certificate(raw)]
+  } catch {
+    // Node reports the error when it listens.
+    return []
+  }
 }
 
 function decode(bytes: unknown): string {

@@ -19,6 +19,7 @@ import { placeToCall } from './places.ts'
 import {
   checkRenewal,
   checkTlsTypes,
+  findPfxMistake,
   findTlsMistake,
   inboundTls,
   mergeTls,
@@ -218,6 +219,8 @@ class PeerTransport<Tls extends PeerTls> implements NetworkTransport<Tls> {
     this.#wire.checkTls(tls)
     this.#inbound?.setSecureContext(inboundTls(tls))
     this.#options.tls = tls
+    const mistake = findPfxMistake(tls)
+    if (mistake !== null) this.#warn(mistake, 'TLS_OPTION')
     if (this.#inbound !== null && !this.#stopped.signal.aborted) this.#watchCertificates()
   }
 

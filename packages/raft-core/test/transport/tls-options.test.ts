@@ -1,4 +1,5 @@
 import { expect, onTestFinished, test, vi } from 'vitest'
+import { peerTransport } from '../../src/transport/peer-transport.ts'
 import {
   checkCallerIdentity,
   checkRenewal,
@@ -8,6 +9,7 @@ import {
   outboundTls,
   type PeerTls,
 } from '../../src/transport/tls-options.ts'
+import { INTERMEDIATE, PFX, ROOT } from './pfx.ts'
 
 test.each<[string, PeerTls, PeerTls, PeerTls]>([
   ['keeps an undefined option', { checkCaller: 1 }, { checkCaller: undefined }, { checkCaller: 1 }],
@@ -53,7 +55,7 @@ test.each(['key', 'cert', 'ca'])('a renewal with an empty %s is rejected', (name
 
 test.each<[PeerTls, object]>([
   [
-    { pfx: 1, whenCalling: { key: 2, cert: 2 } },
+    { ...PFX, ca: [ROOT, INTERMEDIATE], whenCalling: { key: 2, cert: 2 } },
     { key: 2, cert: 2 },
   ],
   [{ key: 1, cert: 1, whenCalling: { pfx: 2 } }, { pfx: 2 }],
@@ -67,15 +69,30 @@ test.each<[PeerTls, object]>([
   expect({ key, cert, pfx }).toEqual(expected)
 })
 
-test.each<[PeerTls, boolean]>([
-  [{ whenCalling: { key: 2, cert: 2 } }, true],
-  [{ ca: 1, whenCalling: { cert: 2 } }, true],
-  [{ ca: 1, whenCalling: { key: 2, cert: 2 } }, false],
-  [{ whenCalling: { key: 2, cert: 2, rejectUnauthorized: false } }, false],
-  [{ whenCalling: { pfx: 2 } }, false],
-])('pfx with %j lacks a key or CA for outbound connections: %s', (tls, isMistake) => {
-  const mistake = findTlsMistake({ tls: { pfx: 1, ...tls }, mixed: null })
-  expect(mistake).toEqual(isMistake ? expect.stringContaining('replaces pfx') : null)
+const pair = { key: 2, cert: 2 }
+
+test.each<[string, PeerTls, string | null]>([
+  ['no ca', { whenCalling: pair }, 'the CAs in pfx'],
+  ['a ca that did not issue it', { ca: ROOT, whenCalling: pair }, 'the CAs in pfx'],
+  ['a ca without the root', { ca: INTERMEDIATE, whenCalling: pair }, 'the CAs in pfx'],
+  ['no other key', { ca: [ROOT, INTERMEDIATE], whenCalling: { cert: 2 } }, 'the key in pfx'],
+  ['all its issuers in ca', { ca: ROOT + INTERMEDIATE, whenCalling: pair }, null],
+  ['no verification', { whenCalling: { ...pair, rejectUnauthorized: false } }, null],
+  ['another pfx', { whenCalling: { pfx: 2 } }, null],
+])('outbound connections keep a pfx with %s only if they need it', (_, options, needed) => {
+  const tls = { ...PFX, ...options }
+  const mistake = findTlsMistake({ tls, mixed: null })
+  expect(mistake).toEqual(needed && expect.stringContaining(needed))
+  expect(outboundTls(tls).pfx === PFX.pfx).toBe(needed !== null)
+})
+
+test('a renewal warns if its pfx displaces the key of whenCalling.cert', () => {
+  const [warn, checkTls] = [vi.fn(), vi.fn()]
+  const tls = { key: ROOT, cert: ROOT, ca: ROOT, whenCalling: { cert: ROOT } }
+  const options = { id: 'a', tls, mixed: null, warn }
+  peerTransport<PeerTls>(options as never, { checkTls } as never).renewTls(PFX)
+  expect(warn.mock.calls).toEqual([[expect.stringContaining('the key in pfx'), 'TLS_OPTION']])
+  expect(outboundTls(checkTls.mock.lastCall?.[0]).pfx).toBe(PFX.pfx)
 })
 
 test("a caller's certificate may match an inherited option of whenCalling", () => {
