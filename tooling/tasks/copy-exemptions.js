@@ -12,7 +12,7 @@ const PRIVATE = {
   'etcd-client': ['idleWatches', 'trusted'],
   'grpc-server': ['delayed', 'Http2Error', 'waiting'],
   'kv-state-machine': ['dropped', 'KeyList', 'STORED'],
-  'raft-core': ['DiscardedSnapshotError', 'ObsoleteMoveError', 'states'],
+  'raft-core': ['DiscardedSnapshotError', 'named', 'ObsoleteMoveError', 'states'],
   replica: ['TooLarge'],
   simulator: ['DiskCorruption', 'DiskFailure'],
   'storage-file': ['abandonedReaders'],
@@ -43,7 +43,9 @@ const INDEPENDENT = {
   'kv-state-machine': ['bits', 'cursor', 'encoded', 'keyBuffers', 'pool', 'reader', 'scratch'],
   // With two copies, `processLimit` can repeat a warning, and `used` can miss one.
   // `processLookups` then runs two lookups per name, which is still bounded.
+  // With two copies, `namedGroup` lets a warning name its group twice.
   'raft-core': [
+    'namedGroup',
     '{ signal }',
     'copies',
     'listenersBySignal',

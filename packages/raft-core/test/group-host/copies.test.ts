@@ -211,6 +211,20 @@ describe('hosts at new addresses', () => {
       await expect(startCopy(hosts, original)).rejects.toMatchObject({ reason: 'copy' })
   })
 
+  test('store no rejection because of the former address in a group without a quorum', async () => {
+    const hosts = await Hosts.start('abc')
+    await hosts.at('a').create('archive', ['a', 'c'])
+    await hosts.at('a').create('room', ['a', 'b', 'c'])
+    await pass(3_000)
+    await hosts.stop('abc')
+    for (const id of 'ab') await hosts.start(id, { peers: peersOf('abc', 'abc') })
+    await hosts.write('a', 'room', 'moved')
+    await pass(5_000)
+    await hosts.stop('a')
+    await expect(startCopy(hosts, 'a')).rejects.toMatchObject({ reason: 'already-running' })
+    await expect(startCopy(hosts, 'nowhere')).resolves.toBeDefined()
+  })
+
   test('store no rejection because of the former address in an unloaded group', async () => {
     const hosts = await moveUnloaded()
     await expect(startCopy(hosts, 'a')).rejects.toMatchObject({ reason: 'already-running' })

@@ -56,15 +56,16 @@ export async function findOwner(
   return owner && processOf(owner)
 }
 
-/** Returns the address of this process in the first group that has other members. */
+/** Returns the address of this process in the first group that has other members, and whose address matches. */
 export async function findAddress(
   disk: GroupDisk,
   groups: readonly CatalogEntry[],
+  matches: (address: string) => boolean = () => true,
 ): Promise<string | undefined> {
   for (const { name } of groups.filter(({ hasStorage }) => hasStorage).slice(0, MAX_SEARCHED)) {
     const stored = await loadIfReadable(disk, name)
     const address = stored?.owner && addressKnownToPeers(stored, stored.owner.node)
-    if (address) return address
+    if (address && matches(address)) return address
   }
   return undefined
 }
