@@ -43,6 +43,7 @@ export function noteApplied(raft: RaftState, timing: ApplyTiming | undefined): v
     // After an election, a call of `apply` may have begun before the round.
     round.applyMs = Math.min(round.applyMs + timing.applyMs, timing.endMs - round.startMs)
     if (raft.appliedIndex < Math.min(round.to, raft.log.lastIndex)) return
+    backlog.previousRoundMs = backlog.lastRoundMs
     backlog.lastRoundMs = timing.endMs - round.startMs
     backlog.lastApplyMs = round.applyMs
     noteLatency(raft, round, timing.endMs)
@@ -90,12 +91,12 @@ export function entryLimit(raft: RaftState): number {
 }
 
 /**
- * Estimates the time to apply the committed entries. Returns 0 unless the recent rounds were both large and slow,
+ * Estimates the time to apply the committed entries. Returns 0 unless the last two rounds were both slow,
  * because one slow command distorts the pace until later rounds have replaced it.
  */
 export function catchUpMs(raft: RaftState): number {
   const { backlog, commitIndex, appliedIndex } = raft
-  if (backlog.recentEntries <= MIN_ENTRIES || backlog.lastRoundMs <= targetMs(raft) / 8) return 0
+  if (Math.min(backlog.lastRoundMs, backlog.previousRoundMs) <= targetMs(raft) / 8) return 0
   return ((commitIndex - appliedIndex) / entryLimit(raft)) * targetMs(raft)
 }
 

@@ -185,7 +185,8 @@ export function tickStalledApply(raft: RaftState): void {
       hasEntries && peer.isHealthy && isFollowing(peer, raft.options) ? peer.aheadTicks + 1 : 0
   }
   const isHung = isApplyHung(raft)
-  if (!(isHung || isLimitedByApply(raft)) || raft.transfer !== null) return
+  const isSlow = isLimitedByApply(raft) && !isSlowButIrreplaceable(raft)
+  if (!(isHung || isSlow) || raft.transfer !== null) return
   // Leading may itself be what slows a member down, unless the backlog predates its election.
   const backoff = isHung || raft.appliedIndex < raft.termStart ? 1 : transferBackoff(raft)
   const limit = backoff * APPLY_STALL_TIMEOUTS * raft.options.electionTicks

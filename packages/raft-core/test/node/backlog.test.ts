@@ -199,6 +199,25 @@ test('one slow command does not make a follower drop its later proposals', async
   expect([countOf(outcomes, 'done'), node.status().leader]).toEqual([100, 'a'])
 })
 
+test('a follower that is always slow drops the proposals that it could not apply in time', async () => {
+  await using world = await World.of(IDS)
+  world.tickMs = 100
+  const { node, machine } = world.at('b')
+  block({ machine })
+  await writeSingly(world, 'a', 1)
+  // Two rounds of one command each take three seconds, while the backlog grows.
+  for (const count of [1, 200]) {
+    await writeSingly(world, 'a', count)
+    await world.tick(30)
+    machine.applies.open()
+    block({ machine })
+    await world.settle()
+  }
+  const outcome = watchOutcome(node.propose(COMMAND))
+  await world.tick(2)
+  expect(outcome.error()).toMatchObject({ code: 'PROPOSAL_DROPPED' })
+})
+
 test('a call of apply that spans an election does not count as a delay of later writes', async () => {
   await using world = await World.of(IDS)
   world.tickMs = 100
@@ -292,7 +311,7 @@ test('a leader with a slow disk stays if an election would need that disk', LONG
   const { node, machine, storage } = world.at('a')
   const { term } = node.status()
   world.isolate('c')
-  // Each write takes 15 ticks, and each batch is applied within a tick.
+  // Each write takes 15 ticks. Each batch is applied within a tick, except during one pause.
   for (let tick = 0; tick < 400; tick++) {
     for (let count = 0; count < 10; count++) watchOutcome(node.propose(text('x')))
     block({ machine })
@@ -300,7 +319,7 @@ test('a leader with a slow disk stays if an election would need that disk', LONG
     storage.appends.isShut = true
     await world.settle()
     await world.tick()
-    machine.applies.open()
+    if (tick < 300 || tick > 330) machine.applies.open()
   }
   storage.appends.open()
   expect(node.status()).toMatchObject({ role: 'leader', term, isBacklogged: true })
