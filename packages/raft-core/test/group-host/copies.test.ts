@@ -212,12 +212,17 @@ describe('hosts at new addresses', () => {
   })
 
   test('store no rejection because of the former address in a group without a quorum', async () => {
-    const hosts = await Hosts.start('abc')
+    const hosts = await Hosts.start('abc', { unloadAfterMs: 1_000 })
+    // Only the first groups are searched, and the unloaded ones must not crowd out the others.
+    for (let count = 0; count < 16; count++) await hosts.at('a').create(`aa${count}`, [...'abc'])
+    await until(() => hosts.at('a').status().unloaded === 16)
+    await pass(2_000)
     await hosts.at('a').create('archive', ['a', 'c'])
     await hosts.at('a').create('room', ['a', 'b', 'c'])
-    await pass(3_000)
+    await pass(300)
     await hosts.stop('abc')
-    for (const id of 'ab') await hosts.start(id, { peers: peersOf('abc', 'abc') })
+    const moved = { peers: peersOf('abc', 'abc'), unloadAfterMs: 600_000 }
+    for (const id of 'ab') await hosts.start(id, moved)
     await hosts.write('a', 'room', 'moved')
     await pass(5_000)
     await hosts.stop('a')
