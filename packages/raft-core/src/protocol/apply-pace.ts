@@ -91,13 +91,14 @@ export function entryLimit(raft: RaftState): number {
 }
 
 /**
- * Estimates the time to apply the committed entries. Returns 0 unless the last two rounds were both slow,
- * because one slow command distorts the pace until later rounds have replaced it.
+ * Estimates the time to apply the committed entries. One slow command distorts the pace until later rounds have
+ * replaced it, so the estimate exceeds the target time only if the last two rounds were both slow.
  */
 export function catchUpMs(raft: RaftState): number {
   const { backlog, commitIndex, appliedIndex } = raft
-  if (Math.min(backlog.lastRoundMs, backlog.previousRoundMs) <= targetMs(raft) / 8) return 0
-  return ((commitIndex - appliedIndex) / entryLimit(raft)) * targetMs(raft)
+  const isSlow = Math.min(backlog.lastRoundMs, backlog.previousRoundMs) > targetMs(raft) / 8
+  const rounds = (commitIndex - appliedIndex) / entryLimit(raft)
+  return Math.min(rounds, isSlow ? Infinity : 1) * targetMs(raft)
 }
 
 function delayOf({ backlog }: RaftState, round: Round, endMs: number): number {

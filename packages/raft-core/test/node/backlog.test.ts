@@ -218,6 +218,25 @@ test('a follower that is always slow drops the proposals that it could not apply
   expect(outcome.error()).toMatchObject({ code: 'PROPOSAL_DROPPED' })
 })
 
+test('a short round does not make a follower keep proposals that would be admitted too late', async () => {
+  await using world = await World.of(IDS, { maxUnappliedBytes: 100_000 })
+  world.tickMs = 100
+  world.isolate('c')
+  const { node, machine } = world.at('b')
+  for (const ticks of [30, 0]) {
+    block({ machine })
+    await writeSingly(world, 'a', 1)
+    await world.tick(ticks)
+    machine.applies.open()
+    await world.settle()
+  }
+  for (const id of ['a', 'b']) block(world.at(id))
+  await writeSingly(world, 'a', 110)
+  const outcome = watchOutcome(node.propose(COMMAND))
+  await world.tick(TIMEOUT_TICKS - 20)
+  expect(outcome.error()).toMatchObject({ code: 'PROPOSAL_DROPPED' })
+})
+
 test('a call of apply that spans an election does not count as a delay of later writes', async () => {
   await using world = await World.of(IDS)
   world.tickMs = 100
