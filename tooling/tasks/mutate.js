@@ -94,15 +94,18 @@ function existingFiles(...paths) {
   return files.filter((file) => existsSync(join(ROOT, file)))
 }
 
+/** Stryker fails in a package without tests, such as one that only provides test suites to others. */
 function isSource(file) {
-  return /^packages\/[^/]+\/src\/.*(?<!\.d)\.ts$/.test(file) && !file.includes('/generated/')
+  const [, folder] = /^(packages\/[^/]+)\/src\/.*(?<!\.d)\.ts$/.exec(file) ?? []
+  if (folder === undefined || file.includes('/generated/')) return false
+  return existsSync(join(ROOT, folder, 'test'))
 }
 
 function findSources() {
   const { paths, changed } = options
   for (const path of paths)
     if (relative(ROOT, path).startsWith('..') || !existingFiles(path).some(isSource))
-      fail(`${path} has no TypeScript file under packages/*/src`)
+      fail(`${path} has no TypeScript file under packages/*/src, or its package has no tests`)
   return existingFiles(...paths)
     .filter((file) => isSource(file) && (changed?.includes(file) ?? true))
     .toSorted()
