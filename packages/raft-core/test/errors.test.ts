@@ -36,3 +36,9 @@ test('a subclass of RaftError matches only its own instances', () => {
   expect(new ShutdownError('STOPPED', '')).toBeInstanceOf(ShutdownError)
   expect(new ShutdownError('STOPPED', '')).toBeInstanceOf(RaftError)
 })
+
+test('a storage error has its problem and its advice as separate fields', () => {
+  const error = new StorageError('CORRUPT', 'is missing', { location: 'd', advice: 'mount it' })
+  expect([error.problem, error.advice]).toEqual(['data directory d is missing', 'mount it'])
+  expect(error.message).toBe('data directory d is missing; mount it')
+})

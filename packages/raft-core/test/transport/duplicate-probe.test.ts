@@ -85,3 +85,10 @@ test.each([
   await pass(10_000)
   expect([await finding, warned]).toEqual([false, codes])
 })
+
+test('a successful lookup causes no warning', async () => {
+  const [warn, { signal }] = [vi.fn(), new AbortController()]
+  const finding = new DuplicateProbe(hang, virtualTime(), signal, warn, async () => []).finds('a:1')
+  await pass(10_000)
+  expect([await finding, warn.mock.calls]).toEqual([false, []])
+})
