@@ -43,8 +43,8 @@ export function noteApplied(raft: RaftState, timing: ApplyTiming | undefined): v
     // After an election, a call of `apply` may have begun before the round.
     round.applyMs = Math.min(round.applyMs + timing.applyMs, timing.endMs - round.startMs)
     if (raft.appliedIndex < Math.min(round.to, raft.log.lastIndex)) return
-    backlog.previousRoundMs = backlog.lastRoundMs
     backlog.lastRoundMs = timing.endMs - round.startMs
+    backlog.previousApplyMs = backlog.lastApplyMs
     backlog.lastApplyMs = round.applyMs
     noteLatency(raft, round, timing.endMs)
     measure(raft, round, timing.endMs)
@@ -92,11 +92,11 @@ export function entryLimit(raft: RaftState): number {
 
 /**
  * Estimates the time to apply the committed entries. One slow command distorts the pace until later rounds have
- * replaced it, so the estimate exceeds the target time only if the last two rounds were both slow.
+ * replaced it, so the estimate exceeds the target time only if the state machine was slow in both of the last two rounds.
  */
 export function catchUpMs(raft: RaftState): number {
   const { backlog, commitIndex, appliedIndex } = raft
-  const isSlow = Math.min(backlog.lastRoundMs, backlog.previousRoundMs) > targetMs(raft) / 8
+  const isSlow = Math.min(backlog.lastApplyMs, backlog.previousApplyMs) > targetMs(raft) / 8
   const rounds = (commitIndex - appliedIndex) / entryLimit(raft)
   return Math.min(rounds, isSlow ? Infinity : 1) * targetMs(raft)
 }

@@ -146,8 +146,8 @@ export interface Backlog {
   /** The duration of the last round, and the part of it in the state machine. */
   lastRoundMs: number
   lastApplyMs: number
-  /** The duration of the round before that. */
-  previousRoundMs: number
+  /** The time in the state machine during the round before that. */
+  previousApplyMs: number
   /** The time of a round outside the state machine, without a queue. */
   latencyMs: number | null
   isCongested: boolean
@@ -306,7 +306,7 @@ export function createState(init: RaftInit): RaftState {
       recentMs: 0,
       lastRoundMs: 0,
       lastApplyMs: 0,
-      previousRoundMs: 0,
+      previousApplyMs: 0,
       latencyMs: null,
       isCongested: false,
       isRestored: false,

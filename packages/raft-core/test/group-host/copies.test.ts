@@ -214,7 +214,8 @@ describe('hosts at new addresses', () => {
   test('store no rejection because of the former address in a group without a quorum', async () => {
     const hosts = await Hosts.start('abc', { unloadAfterMs: 1_000 })
     // Only the first groups are searched, and the unloaded ones must not crowd out the others.
-    for (let count = 0; count < 16; count++) await hosts.at('a').create(`aa${count}`, [...'abc'])
+    for (let count = 0; count < 16; count++)
+      await hosts.at('a').create(`aa${count}`, ['a', 'b', 'c'])
     await until(() => hosts.at('a').status().unloaded === 16)
     await pass(2_000)
     await hosts.at('a').create('archive', ['a', 'c'])

@@ -185,7 +185,14 @@ test('a follower accepts eight times as much during a restore, and needs no seco
 test('one slow command does not make a follower drop its later proposals', async () => {
   await using world = await World.of(IDS)
   world.tickMs = 100
-  const { node, machine } = world.at('b')
+  const { node, machine, storage } = world.at('b')
+  // The round before it is slow too, but only because of the disks.
+  const disks = [storage, world.at('c').storage]
+  for (const { appends } of disks) appends.isShut = true
+  await writeSingly(world, 'b', 1)
+  await world.tick(5)
+  for (const { appends } of disks) appends.open()
+  await world.settle()
   block({ machine })
   await writeSingly(world, 'b', 1)
   await world.tick(30)
