@@ -155,6 +155,8 @@ describe('a report', () => {
   })
 
   const withoutHost = { predatesHost: true }
+  const successor = (last: Partial<typeof G>) =>
+    running({ ...G, id: 'r', ancestors: ['g'], ...last })
   test.each<[string, Report, Report, number]>([
     ['a member', NONE, running(view('a~2 b~3')), 2],
     ['another membership', NONE, running(without), -1],
@@ -165,6 +167,8 @@ describe('a report', () => {
     ['a group that was recovered', gone({ left: RECOVERED }), running(view('a~1')), -1],
     ['a membership from before the removal', gone({ left: G }), running(G), -1],
     ['a membership from after the removal', gone({ left: G }), running(view('a~1')), 1],
+    ['a successor that replays the old log', gone({ left: G }), successor({ index: 4 }), -1],
+    ['a successor with a later log', gone({ left: G }), successor({ term: RECOVERED.term }), 0],
     ['another group than the former one', gone({ left: OTHER }), running(G), 0],
     ['a leaderless group without write counts', NONE, running(G, {}, withoutHost), -1],
     [

@@ -157,10 +157,18 @@ export function listedGeneration(process: NodeId, record: GroupRecord, report: R
   const generation = generationAmong(members, process)
   const { left } = record
   if (left && isSuperseded(view, left)) return -1
-  if (left && isSameGroup(view, left) && generation <= record.generation) return -1
+  if (left && generation <= record.generation && mayPredateRemoval(view, left)) return -1
   return mayHaveVotedWithoutHost(report, view, generation) && !report.replica?.leader
     ? -1
     : generation
+}
+
+/**
+ * Whether `view` may be an earlier state of the group that the receiver has left. A recovered group
+ * keeps its ancestor's log, so a replica that is catching up passes through the old memberships.
+ */
+function mayPredateRemoval(view: View, left: View): boolean {
+  return isSameGroup(view, left) || (isSuperseded(left, view) && !isAhead(view, left))
 }
 
 /** Returns the sender's running replica, unless it belongs to another group than `own`. */
