@@ -1,4 +1,4 @@
-import { describe, expect, test } from 'vitest'
+import { describe, expect, test, vi } from 'vitest'
 import type { RunningNode } from '../../src/node/node.ts'
 import type { Peer } from '../../src/types.ts'
 import { text } from '../support/messages.ts'
@@ -37,6 +37,17 @@ describe.each(MISTAKES)('a member with %s', (_, mistaken, pattern) => {
     const write = node.propose(text('with two of three'))
     await world.tick(5)
     await expect(write).resolves.toBeDefined()
+  })
+
+  test('does not prevent a start if onWarning throws', async () => {
+    using emitted = vi.spyOn(process, 'emitWarning').mockImplementation(() => {})
+    await using world = new World()
+    const onWarning = (message: string): never => {
+      throw new Error(message)
+    }
+    const { node } = await world.start('a', { membership: [...three, mistaken], onWarning })
+    expect(node.status().membership.peers).toContainEqual(mistaken)
+    expect(emitted.mock.calls.map(([message]) => message)).toEqual(warning)
   })
 
   test.each(Object.entries(ADDITIONS))('causes a warning on the leader in %s', async (__, add) => {

@@ -3,13 +3,16 @@
  * votes. It is not rejected, because some transports can reach it.
  */
 import type { Membership, NodeId, Peer } from '../../types.ts'
-import { quote, type Warn } from '../../warnings.ts'
+import { quote, type SafeWarn, type Warn } from '../../warnings.ts'
 import type { NodeStatus } from '../status.ts'
 
-/** Checks the membership at a start. A later learner may be replacing the member whose address it has. */
+/**
+ * Checks the membership at a start. A later learner may be replacing the member whose address it has.
+ * The warning must not prevent the start, because only a running cluster can correct its membership.
+ */
 export function warnOfStartingMembers(
   { membership, membershipIndex }: { membership: Membership; membershipIndex: number },
-  warn: Warn,
+  warn: SafeWarn,
 ): void {
   const { peers, voters } = membership
   const checked = membershipIndex <= 1 ? peers : peers.filter(({ id }) => voters.includes(id))
