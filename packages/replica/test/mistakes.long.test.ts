@@ -193,6 +193,20 @@ describe('a single-member cluster after an application code change', () => {
     expect(await (await run('a', next)).read((state) => state)).toEqual({ count: 1, tags: [] })
   })
 
+  test('starts with corrected code if only the shutdown snapshot found an unsupported value', async () => {
+    const run = clusterOf(['a'], { electionTicks: 2, checkIntervalMs: 3_600_000 })
+    const faulty = withAdd(({ state }, by) => {
+      if (by === 1) Object.assign(state, { note: Symbol() })
+      return (state.count += by)
+    })
+    const first = await run('a', faulty)
+    await first.commands.add(100)
+    await first.commands.add(1)
+    expect(first.status().alarms).toEqual([])
+    expect(await count(await run('a', counter))).toBe(101)
+    expect(run.logged('state-invalid')).toHaveLength(1)
+  })
+
   test('can use a migration to remove an unsupported value from the state', async () => {
     const run = clusterOf(['a'], { electionTicks: 2 })
     const previous = defineMachine({

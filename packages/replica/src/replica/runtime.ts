@@ -304,17 +304,16 @@ export class Runtime {
     local.isClosing = true
     const { changeIndex } = local.interpreter.replicated
     if (changeIndex <= this.#member.node.status().snapshotIndex) return
+    const isInvalid = (): boolean =>
+      local.alarms.raised.some(({ type }) => type === 'state-invalid')
     // If the `state-invalid` alarm is active, try encoding again. A command may have removed the
     // unencodable value.
-    const isInvalid =
-      local.alarms.raised.some(({ type }) => type === 'state-invalid') &&
-      (await local.slicer.run(local.measure())) === null
-    // If the state is unencodable, write result checksums instead of a snapshot. The next startup
-    // uses the checksums to verify log replay.
-    const saving = isInvalid
-      ? this.#session?.sendChecksums({ changeIndex, digest: INVALID })
-      : saveState(this.#deps)
-    await saving?.catch(ignoreRaftError)
+    if (isInvalid()) await local.slicer.run(local.measure())
+    if (!isInvalid()) await saveState(this.#deps).catch(ignoreRaftError)
+    // If the state is unencodable, which the snapshot may be the first to detect, write result
+    // checksums instead. The next startup uses the checksums to verify log replay.
+    if (isInvalid())
+      await this.#session?.sendChecksums({ changeIndex, digest: INVALID }).catch(ignoreRaftError)
   }
 
   async #awaitShortage(): Promise<void> {
