@@ -1,5 +1,5 @@
 # Rendered by helm from the chart in this directory, whose files have the SHA-256
-# 67994d0447a1d250d4b377f2dee2ec537e64cf2bd04b73503abb0ef2577f6e02
+# ed376abe2a9de98d56790758fed09837e48d795f933cf2cd276f3e3b79ec11a1
 ---
 # Source: coracle/templates/disruption-budget.yaml
 # Node drains may evict only one member at a time.
@@ -89,7 +89,7 @@ metadata:
     app.kubernetes.io/version: "0.13.0"
     app.kubernetes.io/managed-by: Helm
   annotations:
-    checksum/rollout: "aee5f1dda7d3a4758acc21205edca4343def5834ed3d1e79203846c8714daf73"
+    checksum/rollout: "a161bbcc7a96dc5d71c2d2d671d0be187ee1b6bd16b9af20e3c083d41e221352"
     # Read by the checks of the next upgrade.
     coracle/chart: "coracle"
     coracle/replicas: "3"
