@@ -49,7 +49,7 @@ const WRITES: Record<string, object> = {
  */
 function ask(
   session: ClientHttp2Session,
-  { service, method, requestType }: MethodSchema,
+  { service, method, requestType, responseStream }: MethodSchema,
   request: object,
   timeout: string,
 ): Promise<IncomingHttpHeaders> {
@@ -65,6 +65,10 @@ function ask(
       if (head['grpc-status'] !== undefined) resolve(head)
     })
     stream.once('trailers', resolve).once('error', reject).resume()
+    // A response stream that expires within a message is reset without a status. None is a write.
+    stream.once('close', () =>
+      responseStream ? resolve({}) : reject(new Error(`${method} was reset without a status`)),
+    )
     const bytes = codecNamed(requestType).encode(request)
     const prefix = Buffer.alloc(5)
     prefix.writeUInt32BE(bytes.length, 1)
