@@ -35,7 +35,8 @@ setMaxListeners(0, NEVER)
 
 export async function newDirectory(): Promise<string> {
   const directory = await mkdtemp(join(tmpdir(), 'coracle-backup-'))
-  onTestFinished(() => rm(directory, { recursive: true }))
+  // A file that was read only in part closes in the background, which delays its deletion on Windows.
+  onTestFinished(() => rm(directory, { recursive: true, maxRetries: 10 }))
   return directory
 }
 
