@@ -43,9 +43,10 @@ test('server invariants hold in every scenario', async () => {
   }
 })
 
-test('a healthy majority keeps serving requests under sustained load', async () => {
-  for (let seed = 1; seed <= 60; seed++) {
+test.each(Array.from({ length: 60 }, (_, at) => at + 1))(
+  'a healthy majority keeps serving requests under sustained load (seed %i)',
+  async (seed) => {
     const { violation } = await simulateLiveness({ seed, traceLines: 0 })
     expect(violation, `pnpm sim --machine liveness --seed ${seed}`).toBeNull()
-  }
-})
+  },
+)
