@@ -40,6 +40,7 @@ describe.each(MISTAKES)('a member with %s', (_, mistaken, pattern) => {
   })
 
   test('does not prevent a start if onWarning throws', async () => {
+    const { process } = globalThis as unknown as { process: { emitWarning(text: string): void } }
     using emitted = vi.spyOn(process, 'emitWarning').mockImplementation(() => {})
     await using world = new World()
     const onWarning = (message: string): never => {
