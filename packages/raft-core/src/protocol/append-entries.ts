@@ -82,8 +82,9 @@ function handleAccepted(raft: RaftState, peer: Progress, message: AppendEntriesR
 function handleRefused(raft: RaftState, peer: Progress, message: AppendEntriesReply): void {
   const { index, hint } = message
   // Ignore stale rejections. While probing, only the reply to the latest request is relevant.
-  // Otherwise, a rejection is stale if the follower has already acknowledged that index.
-  const late = peer.state === 'probe' ? index !== peer.nextIndex - 1 : index <= peer.matchIndex
+  // Otherwise, the index must be in flight: a later one was sent out of order, and says nothing about a loss.
+  const isInFlight = index > peer.matchIndex && index < peer.nextIndex
+  const late = peer.state === 'probe' ? index !== peer.nextIndex - 1 : !isInFlight
   if (late || peer.state === 'snapshot') return ignore(raft, message, 'the rejection is outdated')
   const start = Math.min(hint.index, index - 1)
   // If the leader has compacted the entry at `start`, it cannot search further back for a match.

@@ -74,6 +74,16 @@ describe('flow control (thesis 10.2.1)', () => {
     expect(a.peer('b').state).toBe('replicate')
   })
 
+  test('the leader keeps pipelining if a follower rejects an entry that was sent out of order', () => {
+    const a = leader({ maxInflightMessages: 2, maxMessageBytes: 1 })
+    for (const words of ['1', '2', '3', '4']) a.propose(words)
+    a.takeSent()
+    const rejection = refused({ from: 'b', term: 2, index: 5, hint: [2, 4] })
+    const sent = a.receive(rejection, accepted({ from: 'b', term: 2, index: 3 }))
+    expect(only(sent, 'append-entries').map(({ prevLog }) => prevLog.index)).toEqual([4])
+    expect(a.peer('b')).toMatchObject({ state: 'replicate', inflight: { count: 2 } })
+  })
+
   test('the leader retries an unacknowledged AppendEntries after a heartbeat reply', () => {
     const a = server({ terms: [1] })
     a.lead()
