@@ -126,7 +126,8 @@ export interface NodeOptions extends ProtocolOptions {
    * Timeout for proposals, reads and membership changes, in ticks. The error code indicates whether
    * the request may have taken effect. It does not limit the catch-up in `addMember` and
    * `replaceMember`, which continues while the new node responds. A node also admits only as many commands
-   * as it applies in a third of this time. Default 70.
+   * as it applies in a third of this time. The timeout should be at least twenty times the longest call of
+   * the state machine's `apply`, or proposals can be dropped even under a light load. Default 70.
    */
   readonly requestTimeoutTicks: number
   /**

@@ -57,6 +57,10 @@ export interface StateMachine<Result = unknown> {
    * Applies committed commands in order and returns one result for each, in the same order. The
    * result must not depend on how commands are grouped into calls, and `commands` may be empty.
    * The results are values, and not promises: an async `apply` must await each command in turn.
+   *
+   * The request timeout should be at least twenty times the longest call, so by default a call should take
+   * at most 0.35 s. Longer calls can cause dropped proposals and leadership transfers, even under a
+   * light load. Lower `maxApplyBytes` to shorten the calls, or raise `requestTimeoutTicks`.
    */
   apply(commands: readonly Command[]): readonly Result[] | Promise<readonly Result[]>
 

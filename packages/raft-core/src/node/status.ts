@@ -41,7 +41,10 @@ export interface NodeStatus {
   readonly snapshotFailure?: string
   /** True while the state machine is being restored from a leader's snapshot. All reads wait. */
   readonly isRestoring?: true
-  /** True if this node has held back commands within the last request timeout, because it or a majority applies too slowly. */
+  /**
+   * True if this node has held back commands within the last request timeout, because it or a majority applies too
+   * slowly. A follower that is too far behind to accept proposals counts even if it has received none.
+   */
   readonly isBacklogged?: true
   /** True while the timers of an idle group are stopped. Any request or failure restarts them. */
   readonly isPaused?: true

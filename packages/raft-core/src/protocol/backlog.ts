@@ -67,3 +67,13 @@ export function neededTicks(raft: RaftState): number {
   const waitMs = raft.role === 'leader' ? roundMs : Math.max(roundMs, catchUpMs(raft))
   return Math.floor((DELAY_MARGIN * waitMs) / raft.options.tickMs)
 }
+
+/** Whether a follower is so far behind that it drops its own proposals, because it could not apply them in time. */
+export function isLagging(raft: RaftState): boolean {
+  return neededTicks(raft) >= (raft.options.requestTimeoutTicks ?? Infinity)
+}
+
+/** A lagging follower reports a backlog even if it has no proposals, because it may have to lead next. */
+export function tickBacklog(raft: RaftState): void {
+  raft.backlog.ticksSinceLimit = isLagging(raft) ? 0 : raft.backlog.ticksSinceLimit + 1
+}

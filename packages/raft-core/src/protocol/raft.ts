@@ -17,7 +17,7 @@ import type {
   Term,
 } from '../types.ts'
 import { type ApplyTiming, noteApplied, startRound } from './apply-pace.ts'
-import { type Admission, admit, neededTicks } from './backlog.ts'
+import { type Admission, admit, isLagging, neededTicks } from './backlog.ts'
 import { noteLoss } from './blocked-replication.ts'
 import {
   awaitInitialMember,
@@ -496,6 +496,11 @@ export class Raft {
    */
   get neededTicks(): number {
     return neededTicks(this.#raft)
+  }
+
+  /** @internal */
+  get isLagging(): boolean {
+    return isLagging(this.#raft)
   }
 
   /**

@@ -155,7 +155,7 @@ export interface Backlog {
   isRestored: boolean
   /** The leader's latest entry that a backlog must not block. */
   required: Position
-  /** Ticks since the node last held back a command. */
+  /** Ticks since the node last held back a command, or was a full or lagging follower. */
   ticksSinceLimit: number
 }
 

@@ -1,4 +1,5 @@
-import { tickBacklog } from './apply-pace.ts'
+import { tickRound } from './apply-pace.ts'
+import { tickBacklog } from './backlog.ts'
 import { stepDownIfBlocked } from './blocked-replication.ts'
 import { tickBootstrap } from './bootstrap.ts'
 import { tickCatchUp } from './catch-up.ts'
@@ -28,6 +29,7 @@ export function tick(raft: RaftState): void {
   raft.electionElapsed += 1
   tickApply(raft)
   tickBacklog(raft)
+  tickRound(raft)
   tickWrite(raft)
   tickLeaderDown(raft)
   tickTransferHistory(raft)

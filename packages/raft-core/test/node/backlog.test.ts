@@ -159,27 +159,42 @@ describe('if the quorum needs a full follower that lacks commands', () => {
   })
 })
 
-test('a follower accepts eight times as much during a restore, and needs no second snapshot', async () => {
-  await using world = await World.of(IDS, { ...SMALL, keepEntries: 0 })
-  world.isolate('c')
-  await writeSingly(world, 'a', 2)
-  watchOutcome(world.at('a').node.snapshot())
-  await world.settle()
-  const { machine } = world.at('c')
-  const restore = machine.restore.bind(machine)
-  const restoring = new Gate()
-  restoring.isShut = true
-  machine.restore = (chunks) => restoring.pass().then(() => restore(chunks))
-  world.heal()
-  await world.tick(5)
-  await writeSingly(world, 'a', 40)
-  const { firstIndex, lastIndex } = statusOf(world, 'c')
-  restoring.open()
-  expect(lastIndex + 1 - firstIndex).toBe(
-    Math.ceil((8 * SMALL.maxUnappliedBytes) / entryBytes(COMMAND)),
-  )
-  await world.tick(10)
-  expect([machine.state.length, world.streams.length]).toEqual([42, 1])
+describe('a follower that loads a snapshot', () => {
+  /** Writes 40 commands while c is loading, and returns how many it has accepted. */
+  async function writeDuringRestore(world: World): Promise<number> {
+    world.isolate('c')
+    await writeSingly(world, 'a', 2)
+    watchOutcome(world.at('a').node.snapshot())
+    await world.settle()
+    const { machine } = world.at('c')
+    const restore = machine.restore.bind(machine)
+    const restoring = new Gate()
+    restoring.isShut = true
+    machine.restore = (chunks) => restoring.pass().then(() => restore(chunks))
+    world.heal()
+    await world.tick(5)
+    await writeSingly(world, 'a', 40)
+    const { firstIndex, lastIndex } = statusOf(world, 'c')
+    restoring.open()
+    await world.tick(10)
+    return lastIndex + 1 - firstIndex
+  }
+
+  test('accepts eight times as much during the restore, and needs no second snapshot', async () => {
+    await using world = await World.of(IDS, { ...SMALL, keepEntries: 0 })
+    expect(await writeDuringRestore(world)).toBe(
+      Math.ceil((8 * SMALL.maxUnappliedBytes) / entryBytes(COMMAND)),
+    )
+    expect([world.at('c').machine.state.length, world.streams.length]).toEqual([42, 1])
+  })
+
+  test('has the usual size limit again once it has caught up', async () => {
+    await using world = await World.of(IDS, { ...SMALL, keepEntries: 0 })
+    await writeDuringRestore(world)
+    block(world.at('c'))
+    await writeSingly(world, 'a', 40)
+    expect(unapplied(world, 'c')).toBe(11)
+  })
 })
 
 test('one slow command does not make a follower drop its later proposals', async () => {

@@ -34,6 +34,18 @@ describe('a leader whose state machine hangs', () => {
     ])
   })
 
+  test('does not wait longer after other recent transfers', () => {
+    const cluster = start()
+    for (const [from, to] of ['ab', 'bc', 'ca']) {
+      cluster.at(from!).input((raft) => raft.transferLeadership(to!))
+      cluster.stabilize()
+    }
+    expect(leaderOf(cluster)).toBe('a')
+    hang(cluster, 'a')
+    cluster.tick(51)
+    expect(leaderOf(cluster)).toBe('b')
+  })
+
   test.each([1, 0])('skips a follower that hangs too, if both have priority %i', (priority) => {
     const cluster = start({ b: priority, c: priority })
     const term = termOf(cluster)

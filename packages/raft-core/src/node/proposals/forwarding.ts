@@ -102,8 +102,7 @@ export class Forwarding<Result> {
     const sent = this.#termWithDeduplication === term ? { number: 1, after, tick: now } : null
     const window = this.#window
     // If this node could not apply them in time, all but the urgent proposals stay queued until they are shed.
-    const isLagging = this.#raft.neededTicks >= this.#options.requestTimeoutTicks
-    const freeBytes = isLagging ? 0 : window.freeBytes
+    const freeBytes = this.#raft.isLagging ? 0 : window.freeBytes
     if (!this.#proposals.canSend(term, freeBytes)) return
     const queue = this.#proposals.takeQueue(freeBytes)
     const groups = queue.some(isUrgent)
