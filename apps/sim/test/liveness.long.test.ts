@@ -1,4 +1,5 @@
 import { expect, test } from 'vitest'
+import type { Workload } from '../src/liveness/ordinary-load.ts'
 import type { Plan } from '../src/liveness/plan.ts'
 import { SCENARIOS } from '../src/liveness/scenarios.ts'
 import { simulateLiveness } from '../src/liveness/simulate.ts'
@@ -40,6 +41,17 @@ test.each(['node', 'group', 'store'] as const)(
       ],
     }),
 )
+
+test.each<Partial<Workload>>([
+  { shape: 'steady', hasSlowCalls: true },
+  { shape: 'closed loop', hasSlowCalls: true },
+  { shape: 'bursts', callMs: 315, commandMs: 0.02, hasReplay: false },
+  { shape: 'steady', commandMs: 5, hasReplay: true },
+])('no write fails and the leader stays under the ordinary load %j', async (workload) => {
+  const { violation, tally } = await simulateLiveness({ seed: 1, traceLines: 0, workload })
+  expect(violation).toBeNull()
+  expect(tally.acknowledged).toBeGreaterThan(100)
+})
 
 test('the liveness simulation is deterministic for a given seed', async () => {
   const run = () => simulateLiveness({ seed: 2, traceLines: 100 })

@@ -1,6 +1,7 @@
 import type { Random } from '@coracle/simulator/world'
 
 export const ELECTION_MS = 1_000
+export const REQUEST_MS: number = 7 * ELECTION_MS
 /**
  * Link bandwidth. It is unrealistically low so that small payloads can saturate a link, which keeps
  * the simulation fast.
@@ -70,6 +71,7 @@ export interface Plan {
   readonly snapshotBytes: number
   /** `maxUncommittedBytes` and `maxUnappliedBytes`. */
   readonly backlogBytes: number
+  readonly maxApplyBytes: number
 }
 
 /** Generates random simulation parameters. Values in `fixed` take precedence. */
@@ -97,6 +99,7 @@ export function drawPlan(random: Random, fixed: Partial<Plan> & Pick<Plan, 'scen
     snapshotEntries: KEEP_ENTRIES,
     snapshotBytes: SNAPSHOT_BYTES,
     backlogBytes: 64 << 20,
+    maxApplyBytes: 1 << 20,
     ...fixed,
   }
 }

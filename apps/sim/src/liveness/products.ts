@@ -18,7 +18,7 @@ import { succeeds } from '../harness/requests.ts'
 import { encodeWrite, type SequenceMachine } from '../harness/sequence-machine.ts'
 import { openEngine, type Table } from '../level/engine.ts'
 import type { SimulatedFiles } from '../level/files.ts'
-import { ELECTION_MS, KEEP_ENTRIES, type Plan } from './plan.ts'
+import { ELECTION_MS, KEEP_ENTRIES, type Plan, REQUEST_MS } from './plan.ts'
 import type { World } from './world.ts'
 
 /** A running product. */
@@ -142,11 +142,12 @@ function nodeOptions({ host, process, leaderPriority, trace }: Context) {
     leaderPriority,
     tickMs,
     electionTicks: ELECTION_MS / tickMs,
-    requestTimeoutTicks: (7 * ELECTION_MS) / tickMs,
+    requestTimeoutTicks: REQUEST_MS / tickMs,
     maxMessageBytes: 10_000,
     maxInflightBytes: 2_400 * bytesPerMs,
     maxUncommittedBytes: backlogBytes,
     maxUnappliedBytes: backlogBytes,
+    maxApplyBytes: host.world.plan.maxApplyBytes,
     minBatchBytes: 200,
     snapshotBytes,
     snapshotEntries,

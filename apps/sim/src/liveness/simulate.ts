@@ -3,6 +3,7 @@ import type { Report } from '../report.ts'
 import { CombinedFaults, drawCombination } from './combined-faults.ts'
 import { Deployment } from './deployment.ts'
 import { SustainedLoad } from './load.ts'
+import { drawWorkload, OrdinaryLoad, planOf, type Workload } from './ordinary-load.ts'
 import { drawPlan, type Plan } from './plan.ts'
 import { type Scenario, SCENARIOS } from './scenarios.ts'
 import { World } from './world.ts'
@@ -10,16 +11,25 @@ import { World } from './world.ts'
 /**
  * With odd seeds, runs sustained load over slow or high-latency links while one member has a persistent fault.
  * Reads and writes must keep completing, leadership must stabilise, and logs must stay bounded. For even seeds,
- * see combined-faults.ts.
+ * see combined-faults.ts. For seeds that end in 9, see ordinary-load.ts.
  */
 export function simulateLiveness(options: {
   readonly seed: number
   readonly traceLines: number
   /** Overrides for the randomly generated simulation parameters. */
   readonly plan?: Partial<Plan>
+  /** Selects an ordinary load, and overrides its parameters. */
+  readonly workload?: Partial<Workload>
 }): Promise<Report> {
   const { seed, traceLines } = options
   const random = createRandom(`liveness ${seed}`)
+  if (options.workload !== undefined || (options.plan === undefined && seed % 10 === 9)) {
+    const workload = { ...drawWorkload(random), ...options.workload }
+    const plan = drawPlan(random, { ...planOf(random, workload), scenario: 'ordinary load' })
+    const world = new World(plan, random, traceLines)
+    const load = new OrdinaryLoad(new Deployment(world), workload)
+    return world.run(load.run(), { seed, plan: { ...plan, ...workload } })
+  }
   if (options.plan?.faults !== undefined || (options.plan === undefined && seed % 2 === 0)) {
     const fixed = { ...drawCombination(random, Math.floor(seed / 2)), ...options.plan }
     const plan = drawPlan(random, { ...fixed, scenario: 'combined faults' })
