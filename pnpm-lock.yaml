@@ -1470,6 +1470,9 @@ importers:
       '@opentelemetry/sdk-trace-node':
         specifier: 'catalog:'
         version: 2.12.2(@opentelemetry/api@1.10.0)
+      '@photostructure/sqlite':
+        specifier: 'catalog:'
+        version: 1.2.1
       '@types/express':
         specifier: 'catalog:'
         version: 5.0.6

@@ -103,7 +103,12 @@ test('user-facing TypeScript examples compile in strict mode', async () => {
     .map(readPage)
     .flatMap(installedBy)
     .filter((name) => !name.startsWith('@coracle/'))
-  const cwd = await projectWith([...folders.keys(), ...thirdParty, '@types/node'])
+  const cwd = await projectWith([
+    ...folders.keys(),
+    ...thirdParty,
+    '@types/node',
+    '@photostructure/sqlite',
+  ])
   const files = new Map([
     ['tsconfig.json', JSON.stringify({ compilerOptions })],
     ['package.json', JSON.stringify({ type: 'module' })],

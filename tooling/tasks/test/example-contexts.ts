@@ -7,7 +7,9 @@ import { readPage } from './example-projects.ts'
 
 /** Types for modules that the examples import, but that are not installed. */
 export const AMBIENT_MODULES = `
-  declare module '@harperfast/rocksdb-js'`
+  declare module '@harperfast/rocksdb-js'
+  // The types of Node 20 lack this module, and the binding has the same API.
+  declare module 'node:sqlite' { export * from '@photostructure/sqlite' }`
 
 const TABLES = `
   import { createReadStream } from 'node:fs'

@@ -150,9 +150,11 @@ test('the root README example runs on three restored directories', async () => {
 const REPLICAS = 'apps/docs/start/replica.md'
 /** This page is skipped here because service-pages.long.test.ts tests it. */
 const SERVICE = 'apps/docs/start/service.md'
+/** This page is skipped here because storage-guide.long.test.ts tests it. */
+const STORAGE = 'apps/docs/build/storage.md'
 const guides = ['apps/docs/start', 'apps/docs/build']
   .flatMap((part) => readdirSync(join(root, part)).map((name) => `${part}/${name}`))
-  .filter((page) => page !== REPLICAS && page !== SERVICE)
+  .filter((page) => ![REPLICAS, SERVICE, STORAGE].includes(page))
   .concat(
     ['groups', 'group-recovery', 'membership', 'node-recovery'].map(
       (name) => `apps/docs/operate/${name}.md`,
