@@ -141,8 +141,9 @@ describe('the log that a leader retains for the receiver of a snapshot', () => {
     }
     const applier = { bytesApplied: 1_000 }
     const options = { snapshotBytes: 50, electionTicks: 3 }
+    const warnings: string[] = []
     const retention = new LogRetention({
-      report() {},
+      report: (message: string) => warnings.push(message),
       raft,
       applier,
       options,
@@ -157,7 +158,7 @@ describe('the log that a leader retains for the receiver of a snapshot', () => {
       retention.tick()
       return compactedIndex
     }
-    return { raft, applier, tick }
+    return { raft, applier, retention, warnings, tick }
   }
 
   test('is released once a round after the transfer takes less than an election timeout', () => {
@@ -180,6 +181,28 @@ describe('the log that a leader retains for the receiver of a snapshot', () => {
     applier.bytesApplied += 1
     expect(tick(10, 20)).toBe(90)
   })
+
+  test.each([
+    ['has only received a snapshot', 1, true, [10]],
+    ['has completed a round of entries', 2, true, [10, 20]],
+    ['has caught up with a snapshot', 2, true, [40]],
+    ['has caught up without a snapshot', 2, false, [40]],
+  ])(
+    'outgrows a follower again after it %s (warnings in total: %i)',
+    (_, count, hasTransfer, matchIndexes) => {
+      const { applier, retention, warnings, tick } = open()
+      const transfer = () => retention.retainFor('c', { position: { index: 10 }, totalBytes: 100 })
+      applier.bytesApplied += 201
+      tick(0, 20)
+      if (hasTransfer) transfer()
+      for (const [round, matchIndex] of matchIndexes.entries())
+        tick(matchIndex, Math.max(matchIndex, 20 + 10 * round))
+      transfer()
+      applier.bytesApplied += 201
+      tick(0, 50)
+      expect(warnings).toEqual(Array(count).fill(expect.stringContaining('grows faster than c')))
+    },
+  )
 
   test('is released permanently when the node stops leading', () => {
     const { raft, tick } = open()

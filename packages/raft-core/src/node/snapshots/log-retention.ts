@@ -49,7 +49,7 @@ interface Dependencies {
 export class LogRetention {
   readonly #parts: Dependencies
   readonly #followers = new Map<NodeId, { readonly transfer: Transfer; round: Round }>()
-  /** The followers that were reported as too slow, and have not completed a round of entries since. */
+  /** The followers that were reported as too slow, until they catch up or complete a round of entries. */
   #tooSlow: readonly NodeId[] = []
   /**
    * The target index for log compaction. Compaction is deferred while a follower still needs the
@@ -77,6 +77,10 @@ export class LogRetention {
 
   tick(): void {
     for (const id of this.#followers.keys()) if (!this.#advance(id)) this.release(id)
+    if (this.#tooSlow.length > 0)
+      this.#tooSlow = this.#tooSlow.filter(
+        (id) => this.#matchIndexOf(id) !== this.#parts.raft.lastIndex,
+      )
     this.#compact()
   }
 
