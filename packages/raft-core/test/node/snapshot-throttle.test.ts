@@ -1,4 +1,8 @@
 import { expect, test } from 'vitest'
+import { collect } from '../../src/conformance/check.ts'
+import { WriteThrottle } from '../../src/node/snapshots/write-throttle.ts'
+import { resolveOptions } from '../../src/options.ts'
+import { pass, virtualTime } from '../shared-transport/network.ts'
 import { voters } from '../support/messages.ts'
 import { ListMachine, watchOutcome, World } from '../support/world.ts'
 
@@ -13,7 +17,9 @@ async function startAhead(world: World, mebibytes: number) {
     snapshot: () => ({ [Symbol.asyncIterator]: () => ({ next }) }),
   })
   const options = { membership: voters('a'), stateMachine, copyCommands: false }
-  const { node } = await world.start('a', options)
+  const { node, storage } = await world.start('a', options)
+  // The test storage cannot hold chunks of this size.
+  storage.writeSnapshot = async (_, chunks) => void (await collect(chunks))
   await world.elect('a')
   watchOutcome(node.snapshot())
   await world.settle()
@@ -23,7 +29,10 @@ async function startAhead(world: World, mebibytes: number) {
     async write(command = Uint8Array.of(1)) {
       const outcome = watchOutcome(node.propose(command))
       await world.settle()
-      return () => outcome.state() === 'waiting'
+      return () => {
+        expect(outcome.error()).toBeUndefined()
+        return outcome.state() === 'waiting'
+      }
     },
     async advance() {
       provide({ value: LARGE })
@@ -66,4 +75,32 @@ test('small writes after a burst are not delayed, although the snapshot is still
   for (let delays = 0; delays < 3; delays++) await advance()
   await write()
   expect((await write())()).toBe(false)
+})
+
+test('writes are delayed again once a snapshot that hung has advanced', async () => {
+  await using world = new World()
+  const { write, advance } = await startAhead(world, 65)
+  await write()
+  world.tickMs = 100
+  await world.tick(4)
+  await advance()
+  await write(LARGE)
+  expect((await write())()).toBe(true)
+})
+
+test('writes are delayed for the next snapshot, even if the log has grown less', async () => {
+  const delays: Promise<void>[] = []
+  const throttle = new WriteThrottle({
+    writes: { add: (delay) => void delays.push(delay()) },
+    environment: virtualTime(),
+    options: resolveOptions({}),
+    lifetime: new AbortController(),
+  })
+  for (const mebibytes of [80, 70]) {
+    const snapshot = { bytes: 0, isDone: false }
+    throttle.check(snapshot, mebibytes << 20)
+    snapshot.isDone = true
+    await pass(100)
+  }
+  expect(delays).toHaveLength(2)
 })
