@@ -96,6 +96,14 @@ test('an open connection stays verified when its id leaves the peers', () => {
   expect(b('append-entries')).toBe(true)
 })
 
+test('an open connection is verified again when its member moves to another host', () => {
+  const { verifier, connect } = setUp()
+  const b = connect('b')
+  expect(b('propose')).toBe(true)
+  verifier.setPeers([...peers('a', 'c'), { id: 'b', address: 'new.example:1' }])
+  expect(b('propose')).toBe(false)
+})
+
 test('traces one rejection per connection', () => {
   const { state, connect } = setUp()
   const b = connect('b', 'web.example')

@@ -49,3 +49,11 @@ test('established and Unix socket connections are never evicted', () => {
   expect(connect(5)).toBe(true)
   expect(refused).toEqual([3])
 })
+
+test('a connection that closes during its handshake frees its slot', () => {
+  const { refused, connect, disconnect } = createFixture(2)
+  connect(1)
+  connect(2)
+  disconnect(2)
+  expect([connect(3), refused]).toEqual([true, []])
+})

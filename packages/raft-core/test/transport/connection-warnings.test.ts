@@ -43,6 +43,14 @@ test('unknown callers cause at most one warning', () => {
   expect(repeat(500, () => warnings.rejectedCaller('x:1', REJECTED))).toHaveLength(1)
 })
 
+test('rejected callers are reported again after a member has connected', () => {
+  const { warnings, repeat } = setUp()
+  const reject = () => warnings.rejectedCaller('b:2', REJECTED)
+  expect(repeat(500, reject)).toHaveLength(1)
+  warnings.connected(PEER.id)
+  expect(repeat(500, reject)).toEqual([expect.stringMatching(/^CALLER_REJECTED/)])
+})
+
 test('a mistake that affects both directions is not also reported for the caller', () => {
   const { warnings, repeat } = setUp()
   warnings.failed(PEER, REJECTED)

@@ -24,6 +24,15 @@ test('concurrent probes of an unresponsive address share one call, and time out'
   expect(call).toHaveBeenCalledOnce()
 })
 
+test('a duplicate that has stopped is not found by the next probe', async () => {
+  const call = vi
+    .fn<CallSelf>()
+    .mockRejectedValueOnce(new Error('the peer claims to be a, which is this node'))
+    .mockRejectedValue(new Error('connect ECONNREFUSED'))
+  const probe = new DuplicateProbe(call, virtualTime(), new AbortController().signal, vi.fn())
+  expect([await probe.finds('x'), await probe.finds('x')]).toEqual([true, false])
+})
+
 describe('with a slow name lookup', () => {
   /** Like a transport, the call waits for the same lookup. */
   function slowProbe(lookupMs: number) {

@@ -98,6 +98,16 @@ describe('reconnection', () => {
     expect(called).toEqual(['b:1', 'b:2', 'b:2'])
   })
 
+  test('tries every address again without a delay after a successful connection', () => {
+    const { reconnector, called } = start('b:1,b:2')
+    reconnector.failed('nobody there')
+    reconnector.connected()
+    reconnector.ended('it hung up')
+    reconnector.hurry()
+    reconnector.failed('nobody there')
+    expect(called).toEqual(['b:1', 'b:2', 'b:2', 'b:1'])
+  })
+
   test('hurry() skips the backoff delay and reconnects immediately', () => {
     const { reconnector, time, called } = start('b:1')
     reconnector.hurry()
@@ -128,6 +138,14 @@ test('a peer is reported as up when a connection is established', () => {
   expect(up).toEqual([])
   reconnector.connected()
   expect(up).toEqual(['b'])
+})
+
+test('a peer counts as connected only until its connection closes', () => {
+  const { reconnector } = start('b:1')
+  reconnector.connected()
+  expect(reconnector.isConnected).toBe(true)
+  reconnector.ended('it hung up')
+  expect(reconnector.isConnected).toBe(false)
 })
 
 describe('peer-down detection', () => {
@@ -229,6 +247,14 @@ describe('peer-down detection', () => {
     reconnector.ended('it hung up')
     expect(called).toHaveLength(2)
   })
+
+  test('reconnects immediately again if the connection has lasted for maxReconnectMs', () => {
+    const { reconnector, time, called } = ended('b:1')
+    reconnector.connected()
+    time.pass(400)
+    reconnector.ended('it hung up')
+    expect(called).toHaveLength(3)
+  })
 })
 
 describe('tracing', () => {
@@ -251,6 +277,15 @@ describe('tracing', () => {
       { type: 'peer-connected', peer: 'b', address: 'b:1' },
       { ...unreachable, address: 'b:1', why: 'it hung up' },
     ])
+  })
+
+  test('traces the same connection error again after a successful connection', () => {
+    const { reconnector, events } = start('b:1')
+    for (let outage = 0; outage < 2; outage++) {
+      reconnector.connected()
+      reconnector.ended('it hung up')
+    }
+    expect(events.filter(({ type }) => type === 'peer-unreachable')).toHaveLength(2)
   })
 
   test('reports why an address is invalid', () => {
