@@ -118,6 +118,31 @@ describe('new nodes whose list includes a member of an existing cluster', () => 
     expect(roles(world, 'a', 'b', 'c')).toContain('leader')
   })
 
+  test('do not warn about joining a new cluster once that member has been erased', async () => {
+    await using world = await grownList()
+    await startNewNodes(world)
+    await world.tick(1)
+    await world.at('a').node.close()
+    await world.start('a', three)
+    await world.tick(80)
+    expect(world.at('b').node.status().leader).not.toBeNull()
+    expect(world.at('b').warnings.join()).not.toContain('has joined a new cluster')
+  })
+
+  test('warn again if that member is erased, and then returns with its data', async () => {
+    const five = { membership: voters('a', 'b', 'c', 'd', 'e') }
+    await using world = await grownList()
+    const { disk } = world.at('a').storage
+    const { warnings } = await world.start('b', five)
+    for (const next of [undefined, disk]) {
+      await world.tick(25)
+      await world.at('a').node.close()
+      await world.start('a', five, next)
+    }
+    await world.tick(45)
+    expect(warnings).toEqual(Array(2).fill(expect.stringContaining('already exists at a')))
+  })
+
   test('bootstrap after a restart once every initial member is empty', async () => {
     await using world = await grownList()
     await startNewNodes(world)

@@ -120,6 +120,17 @@ test('slow rounds do not suffice beyond maxPromotionLag', async () => {
   expect(isCaughtUp()).toBe(false)
 })
 
+test('a fast round suffices beyond maxPromotionLag, even after a slow round', async () => {
+  await using world = await World.of(['a'], { maxPromotionLag: 0 })
+  const { write, acknowledgeEntry, isCaughtUp } = await startLearner(world)
+  await write(0)
+  for (const ticks of [ELECTION_TICKS, 0]) {
+    await write(ticks)
+    await acknowledgeEntry()
+  }
+  expect(isCaughtUp()).toBe(true)
+})
+
 test('a learner is caught up directly after a slow write', async () => {
   await using world = await World.of(['a'])
   const { write, isCaughtUp } = await startLearner(world)

@@ -39,6 +39,18 @@ test.each([ListMachine, SyncedListMachine])(
 
 const FULL = Object.assign(new Error('no space left on device'), { code: 'ENOSPC' })
 
+test('the delay after a failed snapshot is short again once a snapshot has succeeded', async () => {
+  await using world = await World.of(['a'])
+  const { node, storage, warnings } = world.at('a')
+  for (const failure of [FULL, FULL, null, FULL]) {
+    storage.snapshotWrites.failure = failure
+    await write(world, 1)
+    await Promise.allSettled([node.snapshot(), world.settle()])
+  }
+  const delays = warnings.map((warning) => /for (\d+) ms/.exec(warning)?.[1])
+  expect(delays).toEqual(['1000', '2000', '1000'])
+})
+
 test.each([
   ['before reading it', 0],
   ['without closing it', 1],

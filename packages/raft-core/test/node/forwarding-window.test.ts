@@ -41,6 +41,16 @@ describe('the forwarding window', () => {
     expect(window.freeBytes).toBeGreaterThan(reduced)
   })
 
+  test('stops growing when the leader stops accepting batches', () => {
+    const { window } = open(8)
+    window.noteRejected({ isGap: false })
+    window.noteAccepted()
+    window.tick()
+    const { freeBytes } = window
+    window.tick()
+    expect(window.freeBytes).toBe(freeBytes)
+  })
+
   test('admits one batch at a time after a gap, until a batch is accepted', () => {
     const { pending, window } = open(1)
     window.noteRejected({ isGap: true })

@@ -173,6 +173,20 @@ test('a paused member has no timer, and a stopped member cannot restart it', asy
   expect(group.activity.noteStop).toHaveBeenCalledOnce()
 })
 
+test('a member that resumes after a stall keeps no timer for a warning', async () => {
+  await using group = await startGroup()
+  const { machine } = group.at('b')
+  machine.isAsync = machine.applies.isShut = true
+  await group.write(1)
+  await group.tick(12)
+  group.member('b').stopTimers()
+  expect(group.timers('b')).toHaveLength(1)
+  machine.applies.open()
+  await group.settle()
+  group.member('b').startTimers()
+  expect(group.timers('b')).toEqual([100])
+})
+
 test('a member reports its requests, ticks and jobs', async () => {
   await using group = await startGroup()
   const { noteRequest, afterIteration } = group.activity

@@ -1,7 +1,9 @@
 import { expect, test, vi } from 'vitest'
 import type { Environment } from '../../src/environment.ts'
 import { RaftError } from '../../src/errors.ts'
+import { Inbox } from '../../src/node/scheduling/inbox.ts'
 import { Scheduler } from '../../src/node/scheduling/scheduler.ts'
+import { manualClock } from '../shared-transport/scripted-process.ts'
 import { macrotask, watchOutcome } from '../support/world.ts'
 
 const STOPPED = new RaftError('STOPPED', 'stopped')
@@ -70,3 +72,13 @@ test('nothing runs after a stop', async () => {
   expect(outcomes.map(({ error }) => error())).toEqual([STOPPED, STOPPED])
   expect([scheduled, iterate.mock.calls, scheduler.isOver]).toEqual([[], [], true])
 })
+
+test.each(['Unreachable', 'Down', 'Up'] as const)(
+  'the peer event %s is passed to only one iteration',
+  (event) => {
+    const inbox = new Inbox(new Scheduler(manualClock(), () => {}), { maxPendingMessages: 1 })
+    inbox[`note${event}`]('b')
+    const take = () => [...inbox[`take${event}`]()]
+    expect([take(), take()]).toEqual([['b'], []])
+  },
+)

@@ -17,6 +17,9 @@ const ids = ['a', 'b', 'c']
 const BROKEN = new Error('the disk is broken')
 const CUT = new Error('cut')
 
+const storingNoIndex = (machine: SyncedListMachine): SyncedListMachine =>
+  Object.defineProperty(machine, 'durableIndex', { get: () => 0, set() {} })
+
 describe('the receiver of a snapshot', () => {
   async function* data(failure?: Error): AsyncGenerator<Uint8Array> {
     yield text('["from the leader"]')
@@ -227,6 +230,30 @@ describe('the receiver of a snapshot', () => {
     expect([node.status().appliedIndex, taken.state()]).toEqual([4, 'waiting'])
     await commit([3, 4], 3)
     expect([machine.state, taken.value()?.position.index]).toEqual([['six', '3/7'], 6])
+  })
+
+  test('does not apply entries that it had read before the snapshot arrived', async () => {
+    await using world = await startFollower()
+    const { node, machine } = world.at('a')
+    machine.isAsync = machine.applies.isShut = true
+    const entries = commands(2, 2, 3)
+    await world.deliver(appendEntries({ from: 'b', term: 3, prev: [1, 1], entries, commit: 3 }))
+    await offer(world, sends(), [3, 9])
+    machine.applies.open()
+    await world.settle()
+    const next = { entries: commands(10, 3), commit: 10 }
+    await world.deliver(appendEntries({ from: 'b', term: 3, prev: [3, 9], ...next }))
+    expect([machine.state, node.status().appliedIndex]).toEqual([['from the leader', '3/10'], 10])
+  })
+
+  test('does not expect the commands from before the snapshot when it restarts', async () => {
+    await using world = await startFollower(storingNoIndex(new SyncedListMachine()))
+    await catchUpFromLog(world)
+    await offer(world, sends(), [3, 9])
+    const { database } = world.at('a').machine as SyncedListMachine
+    const stateMachine = storingNoIndex(new SyncedListMachine(database))
+    const { machine, warnings } = await world.restart('a', { stateMachine })
+    expect([machine.state, warnings]).toEqual([['from the leader'], []])
   })
 
   test('does not warn about a snapshot that ends exactly at its index', async () => {

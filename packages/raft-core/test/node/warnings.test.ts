@@ -95,6 +95,20 @@ test('a leader whose followers are as slow as itself stays, and warns once', asy
   expect(world.at('b').warnings).toEqual([])
 })
 
+test('a leader warns of slow writes again after five minutes', async () => {
+  await using world = await World.of(['a', 'b', 'c'], SLOW_TICKS)
+  const gates = ['a', 'b', 'c'].map((id) => world.at(id).storage.appends)
+  for (const isSlow of [true, true, false, true, true]) {
+    if (!isSlow) world.timeMs += 300_000
+    for (const gate of gates) gate.isShut = isSlow
+    await write(world)
+    await world.tick(15)
+    for (const gate of gates) gate.open()
+    await world.tick(2)
+  }
+  expect(world.at('a').warnings).toEqual(Array(2).fill(expect.stringContaining('too few other')))
+})
+
 test.each([
   ['entries', ['append-entries'], once(/with heartbeats, but not with entries/)],
   ['all messages', ['append-entries', 'heartbeat'], []],

@@ -233,6 +233,14 @@ describe('transfers to a preferred voter', () => {
     }
   })
 
+  test('a suspended probation starts again with the next tick', () => {
+    const a = leader()
+    tickLeader(a, 45, PREFERRED)
+    a.raft.suspendProbation()
+    expect(targets(tickLeader(a, 49, PREFERRED))).toEqual([])
+    expect(targets(tickLeader(a, 1, PREFERRED))).toEqual(['b'])
+  })
+
   test('a transfer waits until the latest membership is applied', () => {
     const a = leader()
     a.slowMachine = true
@@ -328,6 +336,15 @@ describe('a leader whose entries are lost', () => {
     expect(a.raft.role).toBe('leader')
   })
 
+  test('forgets the losses of a follower once it needs a snapshot', () => {
+    const a = proposing()
+    lose(a, 35, ['c'])
+    acknowledge(a, 'b')
+    a.takeSnapshot()
+    tickLeader(a, 30, { c: {} })
+    expect(a.raft.role).toBe('leader')
+  })
+
   test('does not count losses while a follower is down', () => {
     const a = proposing()
     lose(a, 35, ['b'], ['c'])
@@ -359,6 +376,18 @@ describe('the priority that a follower reports', () => {
     a.raft.applied(2)
     expect(reported(a)).toBe(0)
     a.raft.applied(3)
+    expect(reported(a)).toBeUndefined()
+  })
+
+  test('is 0 after a slow write only until the next fast write', () => {
+    const a = follower()
+    a.slowDisk = true
+    replicate(a, commands(3, 2))
+    tickFollower(a, 10)
+    a.persist()
+    replicate(a, commands(4, 2))
+    expect(reported(a)).toBe(0)
+    a.persist()
     expect(reported(a)).toBeUndefined()
   })
 

@@ -294,6 +294,14 @@ describe('heartbeats', () => {
     for (let i = 0; i < 5; i++) expect(flow(a)).toEqual([])
   })
 
+  test('heartbeats are skipped again once a leader has been confirmed after a process pause', () => {
+    const a = leader()
+    a.clock(5_000)
+    a.receive(heartbeatReply({ from: 'b', term: 2, round: 1 }))
+    flow(a)
+    expect(flow(a)).toEqual([])
+  })
+
   test('the leader sends heartbeats to idle followers', () => {
     const a = leader()
     for (let i = 0; i < 5; i++) {
