@@ -2,10 +2,10 @@
 import { LONG } from '@coracle/tooling-vitest/long'
 import { describe, expect, test } from 'vitest'
 import { pass, until } from '../shared-transport/network.ts'
-import { read } from '../support/messages.ts'
+import { heartbeat, read } from '../support/messages.ts'
 import { Hosts } from './hosts.ts'
-import { gone, running } from './reports.ts'
-import { startMember } from './scripted-peer.ts'
+import { gone, running, stopped, unwritten } from './reports.ts'
+import { startMember, startScripted } from './scripted-peer.ts'
 
 describe('a replica', () => {
   test('does not poll while it has a leader', async () => {
@@ -25,6 +25,52 @@ describe('a replica', () => {
     expect(c.received.length).toBeLessThanOrEqual(earlyPolls / 2)
     b.report = gone({ deleted: [own] })
     await until(() => a.list().length === 0)
+  })
+
+  test('polls promptly again when it loses its next leader', async () => {
+    const { hosts, b, c, own } = await startMember()
+    await pass(25_000)
+    // The scripted peer would respond that it does not run the group.
+    hosts.network.loses = ({ to }) => to === 'b'
+    for (let beat = 0; beat < 10; beat++)
+      await b.send(heartbeat({ from: 'b', term: own.term + 1 })).then(() => pass(200))
+    c.received.length = 0
+    await pass(8_000)
+    expect(c.received).not.toEqual([])
+  })
+
+  test('polls less and less often again after a report has prompted a poll', async () => {
+    const { b, c } = await startScripted()
+    b.report = running(unwritten())
+    await b.tell(b.report)
+    await c.tell(gone())
+    await pass(15_000)
+    const earlyPolls = c.received.splice(0).length
+    await pass(15_000)
+    expect(c.received.length).toBeLessThanOrEqual(earlyPolls / 2)
+  })
+
+  test('polls often while a member is loading its removal, even after many earlier polls', async () => {
+    const { b, c } = await startScripted()
+    b.report = running(unwritten())
+    await b.tell(b.report)
+    const promptPoll = () => c.tell(gone()).then(() => pass(3_500))
+    for (let poll = 0; poll < 51; poll++) await promptPoll()
+    b.report = stopped(unwritten('b c', { replicas: ['a', 'b', 'c'] }))
+    b.received.length = 0
+    await promptPoll()
+    await pass(3_000)
+    expect(b.received.length).toBeGreaterThan(5)
+  })
+
+  test('that was unloaded a few seconds ago is loaded by a heartbeat', async () => {
+    const { a, b, own } = await startMember('abc', { unloadAfterMs: 1_000 })
+    await until(() => a.status().unloaded === 1)
+    await pass(3_000)
+    expect(a.status().unloaded).toBe(1)
+    await b.send(heartbeat({ from: 'b', term: own.term + 1 }))
+    await pass(100)
+    expect(a.status().unloaded).toBe(0)
   })
 })
 
@@ -70,5 +116,14 @@ describe('unloaded replicas that have missed a write catch up', () => {
     hosts.network.heal()
     await pass(10_000)
     expect(behind()).toEqual([])
+  })
+
+  test('and their group then stops counting as degraded', async () => {
+    const { hosts, start, behind } = await missWrites(['room'])
+    await start('c')
+    await until(() => behind().length === 0)
+    await pass(10_000)
+    for (const id of 'abc')
+      expect(hosts.at(id).status()).toMatchObject({ unloaded: 1, degraded: 0 })
   })
 })

@@ -46,6 +46,22 @@ describe('after a restore of a, a copy of b that has seen its abandoned writes',
     expect(await hosts.read('a', 'room')).toEqual(['first', 'a', 'b'])
     expect(hosts.warnings.filter((text) => text.includes('from "b" are dropped'))).toHaveLength(1)
   })
+
+  test('is reported again if it returns after a has accepted b', async () => {
+    const { hosts, copy } = await restoreFirst()
+    const { network, warnings } = hosts
+    await hosts.stop('b')
+    network.loses = ({ to }) => to === 'b'
+    await restore(hosts, 'b', copy, false)
+    await pass(1_000)
+    const stale = network.sent.findLast(({ from, to }) => from === 'b' && to === 'a')!
+    await hosts.stop('b')
+    network.heal()
+    await restore(hosts, 'b', copy, 'second')
+    await pass(3_000)
+    network.handlers.get('a')!.onMessage(stale)
+    expect(warnings.filter((text) => text.includes('from "b" are dropped'))).toHaveLength(2)
+  })
 })
 
 test('a restored host still detects its next rollback, from peers that have restarted', async () => {
@@ -95,6 +111,22 @@ test('get reports a group as missing if its replica was removed after the copy',
   await pass(5_000)
   expect(await a.get('room')).toBeUndefined()
 })
+
+test.each(['before', 'after'])(
+  'get needs no other process to report a group as missing that was moved away %s a rebuild',
+  async (when) => {
+    const hosts = await startWithRoom()
+    const copy = hosts.directory('a').copy()
+    const move = () => hosts.at('b').move('room', { from: 'a' })
+    if (when === 'before') await move()
+    const a = await restore(hosts, 'a', copy, 'restore')
+    await pass(5_000)
+    await (when === 'before' ? a.get('room') : move())
+    await until(() => a.list().length === 0)
+    await hosts.stop('c')
+    expect(await a.get('room')).toBeUndefined()
+  },
+)
 
 test('a rebuild does not add back a replica that was removed while it caught up', async () => {
   const hosts = await startWithRoom()

@@ -6,7 +6,7 @@ import { collect } from '../../src/conformance/check.ts'
 import type { Report } from '../../src/group-host/rules/reports.ts'
 import type { MoveReply } from '../../src/group-host/peers/requests.ts'
 import type { View } from '../../src/group-host/view.ts'
-import { bootstrapMembership, RaftError } from '../../src/index.ts'
+import { bootstrapMembership, RaftError, StorageError } from '../../src/index.ts'
 import { Kind } from '../../src/shared-transport/packets.ts'
 import { pass, until, virtualTime } from '../shared-transport/network.ts'
 import { membershipEntry, text } from '../support/messages.ts'
@@ -924,4 +924,35 @@ test('a process warns that it cannot join only after its own create call has com
   await creating
   await c.tell(listing)
   expect(hosts.warnings.join()).toContain('cannot join')
+})
+
+test('a process warns again that it cannot join after its own group was created again', async () => {
+  const { hosts, a, c } = await startScripted()
+  for (let round = 0; round < 2; round++) {
+    await a.create('room', ['a'])
+    await c.tell(running(view('a c')))
+    await a.delete('room')
+  }
+  expect(hosts.warnings.filter((text) => text.includes('cannot join'))).toHaveLength(2)
+})
+
+test('the successor of a failed replica inherits neither its failure nor its backoff', async () => {
+  const { a, b, own } = await startMember('abc', {
+    start: ({ id }) => pass(id === 'a' ? 0 : 2_000).then(FAILING.start),
+  })
+  await pass(5_000)
+  await b.tell(running(view('a~1 b~1'), {}, { generation: 1, deleted: [own] }))
+  expect(a.status()).toMatchObject({ starting: 1, failed: [] })
+  await until(() => a.status().failed.length > 0)
+  expect(a.status().failed[0]?.error.message).toContain('retries in 1000 ms')
+})
+
+test('a failed replica reads its log again after each failed start', async () => {
+  const { hosts, b } = await startMember('abc', FAILING)
+  expect((await b.tell()).log).toBe('readable')
+  hosts.directory('a').groups.get('room')!.disk!.load = () => {
+    throw new StorageError('CORRUPT', 'the log is corrupt', { location: 'room' })
+  }
+  await pass(2_000)
+  expect((await b.tell()).log).toBe('corrupt')
 })

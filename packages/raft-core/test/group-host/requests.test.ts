@@ -31,6 +31,15 @@ describe('a call to another host', () => {
     expect(b.received).toHaveLength(1)
   })
 
+  test('is served again if its reply is lost', async () => {
+    const { hosts, b } = await startScripted()
+    hosts.network.loses = ({ from }) => from === 'a'
+    const calling = b.tell()
+    await pass(100)
+    hosts.network.heal()
+    expect(await calling).toMatchObject({ state: 'gone' })
+  })
+
   test('ignores a delayed reply from before a restart', async () => {
     const hosts = await Hosts.startWithRoom('ab', ['a'], 0)
     const { network } = hosts

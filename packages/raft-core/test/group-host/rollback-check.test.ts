@@ -304,6 +304,20 @@ describe('a restored process', () => {
     expect(b.sendTo(a)).toBe(EVIDENCE)
   })
 
+  test('believes a restored witness whose write count has been confirmed since', async () => {
+    const [a, b] = await startPair()
+    await exchange(a, b)
+    await restore(b, b.directory)
+    await exchange(a, b)
+    const original = a.directory
+    await restore(a, original)
+    const restored = a.directory
+    await restore(a, original, false)
+    await exchange(a, b)
+    await restore(a, restored, false)
+    expect(b.sendTo(a)).toBe(EVIDENCE)
+  })
+
   test('detects the loss of a later run, even if the witness is restored too', async () => {
     const { a, b } = await restoreTwice()
     const copy = a.directory.copy()

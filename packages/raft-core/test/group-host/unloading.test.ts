@@ -310,6 +310,13 @@ describe.each(PEERS.slice(0, scaled(1, Infinity)))(
   },
 )
 
+test('hosts compare their unloaded groups again every minute', async () => {
+  const { hosts } = await startUnloaded()
+  hosts.network.sent.length = 0
+  await pass(60_000)
+  expect(hosts.network.sent.some(isPositionsCall)).toBe(true)
+})
+
 test('a host that has missed the call `positions` does not load its groups for the fallback', async () => {
   const { hosts, starts, restart } = await startUnloaded()
   hosts.network.loses = isPositionsCall

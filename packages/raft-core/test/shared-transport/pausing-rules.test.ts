@@ -647,6 +647,15 @@ describe('a paused leader', () => {
     expect(node.isPaused).toBe(true)
   })
 
+  test('wakes for a leadership transfer again once an unloaded follower has woken it', async () => {
+    const member = await pausedLeader()
+    member.receive('b', Kind.unloaded)
+    member.receive('b', Kind.wake)
+    member.node.ticksUntilWork = 3
+    pauseLeader(member).clock.advance(1_000)
+    expect(member.node.isPaused).toBe(false)
+  })
+
   test('wakes its followers when its group stops', async () => {
     const { transport, takeSent, node } = await pausedLeader()
     await transport.close()

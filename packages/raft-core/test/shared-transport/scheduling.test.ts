@@ -87,6 +87,15 @@ describe('the outbox', () => {
     expect(clock.countTimers()).toBe(0)
   })
 
+  test('keeps requesting an acknowledgement if several are lost', () => {
+    const { send, clock, marks } = createOutbox(1)
+    send('ab')
+    clock.advance(2_000)
+    marks.length = 0
+    clock.advance(2_000)
+    expect(marks).toContain(100)
+  })
+
   test('combines the packets of an iteration into envelopes of limited size', () => {
     const { outbox, clock, envelopes } = createOutbox(1)
     for (const group of 'ab') outbox.sendControl(packet(group, 100))
@@ -262,6 +271,23 @@ describe('the pacer', () => {
     expect(ran.length).toBeLessThan(250)
     clock.advance(60_000)
     expect([ran.length, ran.at(-1)]).toEqual([500, '0'])
+  })
+
+  test.each(['noteAwake', 'release'] as const)('a waiting group is settled after %s', (event) => {
+    const { pacer } = createPacer()
+    pacer.noteWaiting('room')
+    expect(pacer.isSettled('room')).toBe(false)
+    pacer[event]('room')
+    expect(pacer.isSettled('room')).toBe(true)
+  })
+
+  test('lets a new group wait in place of groups that have waited for a long time', () => {
+    const { clock, pacer } = createPacer(1)
+    const groups = ['a', 'b', 'c', 'd', 'new']
+    const mayWait = () => groups.filter((group) => pacer.noteWaiting(group))
+    expect(mayWait()).not.toContain('new')
+    clock.advance(60_000)
+    expect(mayWait()).toContain('new')
   })
 
   test('eventually frees the slot of a group that never pauses', () => {
