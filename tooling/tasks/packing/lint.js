@@ -41,7 +41,7 @@ function lintChangelog(content) {
   const { version } = readManifest(content)
   const file = join(content, 'CHANGELOG.md')
   const changelog = existsSync(file) ? readFileSync(file, 'utf8') : ''
-  // Unreleased packages (version 0.0.0) do not need a changelog entry.
-  if (version === '0.0.0' || changelog.includes(`\n## ${version}\n`)) return []
+  // The changelogs begin at 1.0.0, and a package that has not been released has version 0.0.0.
+  if (version.startsWith('0.') || changelog.includes(`\n## ${version}\n`)) return []
   return [`it has no CHANGELOG.md with a section for ${version}`]
 }
