@@ -106,13 +106,13 @@ install() { as_root flock "$scratch" apt-get install -qq -y --no-install-recomme
 # A server is only unpacked, because installing it would start it as a service.
 unpack() { (cd "$scratch" && apt-get download -qq "$1" && dpkg --extract "$1"_*.deb .); }
 
-# on_node MAJOR COMMAND...: runs the command on this version of Node, which npx fetches.
+# on_node VERSION COMMAND...: runs the command on this major or minor version of Node, which npx fetches.
 on_node() {
-  local major=$1 package node
+  local version=$1 package node
   shift
-  package="node-$(node -p 'process.platform + "-" + process.arch')@$major"
+  package="node-$(node -p 'process.platform + "-" + process.arch')@$version"
   node=$(npx -y -p "$package" node -p process.execPath) || return
-  "$node" --version | grep "^v$major\." && PATH="$(dirname "$node"):$PATH" "$@"
+  "$node" --version | grep "^v$version\." && PATH="$(dirname "$node"):$PATH" "$@"
 }
 
 # on_other_node COMMAND...: Coracle supports Node 20 and later, and its image and archives contain
