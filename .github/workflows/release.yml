@@ -48,6 +48,7 @@ jobs:
           npx -y pnpm@12 packaging
           npx -y pnpm@12 release
           npx -y pnpm@12 archives
+          node tooling/tasks/release-notes.js > "$RUNNER_TEMP/notes.md"
 
       # For each package, npm 11.5.1 and later try trusted publishing first, and then the token.
       - name: Publish to npm
@@ -71,7 +72,5 @@ jobs:
           GH_TOKEN: ${{ github.token }}
         run: |
           git push --atomic origin release 'refs/heads/release-*'
-          awk -v version="$VERSION" '/^## / { within = ($2 == version); next } within' \
-            apps/kv-server/CHANGELOG.md > "$RUNNER_TEMP/notes.md"
           gh release create "v$VERSION" --target "$GITHUB_SHA" --notes-file "$RUNNER_TEMP/notes.md" \
             archives/coracle-server-*.tgz archives/*.tar.gz*
