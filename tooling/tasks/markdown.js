@@ -28,12 +28,17 @@ export function anchorsOf(page) {
 }
 
 /**
- * Finds the `npm install` commands on a page that use the `vendor` script. Returns each command and
- * the packages it installs.
+ * Finds the commands on a page that install Coracle packages. Returns each command and the packages
+ * it installs. A command for the registry is returned in its `vendor` form, so that tests install
+ * this checkout instead of the last release.
  * @param {string} page
  */
 export function findInstallLines(page) {
-  return [...page.matchAll(/^npm install .*\$\(.* vendor (.+)\)(.*)/gm)].map(
+  const vendored = page.replaceAll(
+    /(?<=^npm install (--save-dev )?)@coracle\/\S+( @coracle\/\S+)*/gm,
+    (names) => `$(npx -y pnpm@12 -C ../coracle vendor ${names.replaceAll('@coracle/', '')})`,
+  )
+  return [...vendored.matchAll(/^npm install .*\$\(.* vendor (.+)\)(.*)/gm)].map(
     ([command, ours = '', others = '']) => ({
       command,
       ours: ours.split(' ').map((name) => `@coracle/${name}`),

@@ -4,6 +4,7 @@ import { ROOT } from '@coracle/tooling-vitest/workspace'
 import { expect, test } from 'vitest'
 import { libraries, publicPackages } from '../libraries.js'
 import { anchorsOf, findInstallLines, linksOf } from '../markdown.js'
+import { forRegistry, LIBRARY_GUIDE } from '../packing/registry-docs.js'
 
 const root = ROOT.replaceAll('\\', '/')
 const core = 'packages/raft-core/src'
@@ -69,11 +70,33 @@ test("the manual's index links to every page", () => {
   expect(unlisted).toEqual(['apps/docs/README.md'])
 })
 
-test('no documented command installs Coracle packages from a registry', () => {
+test('no documented command installs Coracle packages from a registry, until all of them do', () => {
   const fromRegistry = /\b(npm (i|install)|(pnpm|yarn|bun) add) .*@coracle\/[\w-]+(?![\w@-])/
-  const manual = pages.filter((page) => !page.endsWith('CHANGELOG.md'))
-  expect(manual.filter((page) => fromRegistry.test(read(page)))).toEqual([])
+  const isPublished = fromRegistry.test(read(LIBRARY_GUIDE))
+  const isWrong = (page: string, text: string): boolean =>
+    isPublished ? forRegistry(page, text) !== text : fromRegistry.test(text)
+  expect(pages.filter((page) => isWrong(page, read(page)))).toEqual([])
 })
+
+test('every page can be switched to the registry, and then installs the same packages', () => {
+  const commandsIn = (text: string) => new Set(findInstallLines(text).map(({ command }) => command))
+  for (const page of files.filter((file) => /\.md(\.template)?$/.test(file)))
+    expect(commandsIn(forRegistry(page, read(page))), page).toEqual(commandsIn(read(page)))
+})
+
+test('the switch to the registry converts a command and the sentence before it', () => {
+  const page = (source: string, names: string): string =>
+    `Install from [${source}](libraries.md):\n\nnpm install --save-dev ${names} zod\n`
+  const vendor = '$(npx -y pnpm@12 -C ../coracle vendor tables etcd-api)'
+  expect(forRegistry('a.md', page('a local\nclone', vendor))).toBe(
+    page('npm', '@coracle/tables @coracle/etcd-api'),
+  )
+})
+
+test.each(['Put the repository in `../coracle`.', 'The packages are not yet published to npm.'])(
+  'the switch to the registry rejects "%s"',
+  (text) => expect(() => forRegistry('a.md', text)).toThrow('a.md cannot be switched'),
+)
 
 test('the documented install commands include every public Coracle package and no private ones', () => {
   const named = pages.flatMap((page) => findInstallLines(read(page))).flatMap(({ ours }) => ours)
