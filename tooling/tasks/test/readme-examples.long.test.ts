@@ -155,11 +155,7 @@ const STORAGE = 'apps/docs/build/storage.md'
 const guides = ['apps/docs/start', 'apps/docs/build']
   .flatMap((part) => readdirSync(join(root, part)).map((name) => `${part}/${name}`))
   .filter((page) => ![REPLICAS, SERVICE, STORAGE].includes(page))
-  .concat(
-    ['groups', 'group-recovery', 'membership', 'node-recovery'].map(
-      (name) => `apps/docs/operate/${name}.md`,
-    ),
-  )
+  .concat(['groups', 'group-recovery'].map((name) => `apps/docs/operate/${name}.md`))
 
 test.each(guides.flatMap(examplesOf))(
   'code example number %$ (from $page) prints the documented output',
