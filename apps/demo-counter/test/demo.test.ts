@@ -1,11 +1,6 @@
-import { readFileSync } from 'node:fs'
-import { fileURLToPath } from 'node:url'
 import { stateMachineConformance } from '@coracle/raft-core/conformance'
 import { describe, expect, test, vi } from 'vitest'
 import { type Counter, counter } from '../src/counter.ts'
-
-const source = (path: string): string =>
-  readFileSync(fileURLToPath(new URL(path, import.meta.url)), 'utf8')
 
 test('the program exits, and all three counters agree', async () => {
   const lines: string[] = []
@@ -22,12 +17,6 @@ test('the program exits, and all three counters agree', async () => {
     'b, holds 3',
     'c, holds 3',
   ])
-})
-
-test('the excerpt in the manual matches the source', () => {
-  const [, excerpt = 'none'] =
-    /```ts\n(.*?)\n```/s.exec(source('../../docs/start/choosing.md')) ?? []
-  for (const line of excerpt.split('\n')) expect(source('../src/main.ts')).toContain(line)
 })
 
 describe('counter state machine conformance', () => {

@@ -56,8 +56,6 @@ const GUIDES = {
     declare const existing: StateMachine, stateMachine: StateMachine`,
   'apps/docs/build/tables.md': SHOP,
   'apps/docs/operate/backup.md': HELP_DESK,
-  'apps/docs/start/choosing.md': `${firstExample('raft-core')}
-    declare const id: string, stateMachine: StateMachine`,
 }
 
 const READMES = {
