@@ -20,7 +20,7 @@ describe('simulation.md', () => {
   })
 
   test('lists all invariants in order', () => {
-    expect(firstCells('Invariants')).toEqual(PROPERTIES.map(({ name }) => name))
+    expect(page).toContain(`\n\n${PROPERTIES.map(({ name }) => `- ${name}\n`).join('')}\n`)
   })
 
   test('documents every violation that simulate() reports directly', () => {
