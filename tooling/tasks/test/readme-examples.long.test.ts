@@ -2,7 +2,6 @@ import { execFile } from 'node:child_process'
 import { readdirSync } from 'node:fs'
 import { readFile, writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
-import { createInterface } from 'node:readline'
 import { promisify } from 'node:util'
 import { freeAddresses, freePorts } from '@coracle/tooling-test-support'
 import { expect, test } from 'vitest'
@@ -147,14 +146,13 @@ test('the root README example runs on three restored directories', async () => {
   expect(output).toBe('hello\nhello\nkept\n')
 })
 
-const REPLICAS = 'apps/docs/start/replica.md'
 /** This page is skipped here because service-pages.long.test.ts tests it. */
 const SERVICE = 'apps/docs/start/service.md'
 /** This page is skipped here because storage-guide.long.test.ts tests it. */
 const STORAGE = 'apps/docs/build/storage.md'
 const guides = ['apps/docs/start', 'apps/docs/build']
   .flatMap((part) => readdirSync(join(root, part)).map((name) => `${part}/${name}`))
-  .filter((page) => ![REPLICAS, SERVICE, STORAGE].includes(page))
+  .filter((page) => ![SERVICE, STORAGE].includes(page))
   .concat(['groups', 'group-recovery'].map((name) => `apps/docs/operate/${name}.md`))
 
 test.each(guides.flatMap(examplesOf))(
@@ -201,28 +199,3 @@ test('the recipe for an async engine passes the conformance suite', async () => 
   const { installed, modules } = examplesOf('apps/docs/build/state-machine-recipes.md')[0]!
   expect(await runExample({ code, installed, modules })).toMatch(/ pass [1-9]/)
 })
-
-test(
-  'the three replicas in the tutorial reach the same state and exit on SIGINT',
-  { timeout: 2 * TIMEOUT_MS },
-  async () => {
-    const { code, installed } = examplesOf(REPLICAS)[0]!
-    const ports = (await freeAddresses(3)).map((address) => address.split(':')[1]!)
-    const cwd = await projectWith(installed)
-    const program = code.replaceAll(
-      /:700(\d)/g,
-      (_, digit: string) => `:${ports[Number(digit) - 1]}`,
-    )
-    await writeFile(join(cwd, 'visits.mjs'), stripTypes(program))
-    const options = { cwd, timeout: TIMEOUT_MS, killSignal: 'SIGKILL' } as const
-    const replicas = ports.map((port) => run(process.execPath, ['visits.mjs', port], options))
-    const lists: string[] = []
-    for (const { child } of replicas)
-      createInterface(child.stdout!).on('line', (line) => {
-        if (line.split(' ').length === 3) lists.push(line)
-        if (lists.length === 3) for (const replica of replicas) replica.child.kill('SIGINT')
-      })
-    await Promise.all(replicas)
-    expect(lists).toEqual(ports.map(() => lists[0]))
-  },
-)
