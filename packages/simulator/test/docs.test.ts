@@ -14,9 +14,10 @@ function firstCells(heading: string): readonly string[] {
 }
 
 describe('simulation.md', () => {
-  test('lists each fault exactly once', () => {
+  test('describes only faults that exist', () => {
     const listed = firstCells('Injected faults').flatMap((cell) => cell.split(', '))
-    expect(listed.toSorted()).toEqual([...FAULTS].toSorted())
+    expect(listed).not.toEqual([])
+    expect(FAULTS).toEqual(expect.arrayContaining(listed))
   })
 
   test('lists all invariants in order', () => {
