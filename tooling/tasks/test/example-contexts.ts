@@ -49,8 +49,14 @@ const NODE_LAYERS = `
   declare const membership: Membership, storage: Storage, transport: Transport`
 
 const GUIDES = {
+  'apps/docs/build/idle-groups.md': `
+    import type { StartedKvStore } from '@coracle/kv-state-machine'
+    import type { RunningGroupHost } from '@coracle/raft-core/groups'
+    declare const host: RunningGroupHost<StartedKvStore>`,
   'apps/docs/build/jobs.md': HELP_DESK,
-  'apps/docs/build/observing-tables.md': HELP_DESK,
+  'apps/docs/build/observing-tables.md': `${HELP_DESK}
+    import { createWriteStream } from 'node:fs'
+    import { pipeline } from 'node:stream/promises'`,
   'apps/docs/build/state-machine.md': `
     import type { StateMachine } from '@coracle/raft-core'
     declare const existing: StateMachine, stateMachine: StateMachine`,
