@@ -6,7 +6,7 @@ import { linksToRoutes, MANUAL, routeOf, SITE, targetOf } from './routes.js'
 
 /** Builds sidebar items from a list of links, which may be nested. */
 function itemsOf(page, list) {
-  return [...list.matchAll(/^- \[(.+?)\]\((.+?)\).*((?:\n {2}.*)*)/gm)].map(
+  return [...list.matchAll(/^(?:-|\d+\.) \[(.+?)\]\((.+?)\).*((?:\n {2}.*)*)/gm)].map(
     ([, text, link, nested]) => {
       const item = { text, link: `/${routeOf(targetOf(MANUAL + page, link))}` }
       const items = itemsOf(page, nested.replaceAll('\n  ', '\n'))
@@ -19,7 +19,7 @@ function itemsOf(page, list) {
 function groupsOf(page, source = readFileSync(join(SITE, page), 'utf8'), level = '##') {
   const [, ...sections] = source.split(`\n${level} `)
   return sections
-    .filter((section) => /^- \[/m.test(section))
+    .filter((section) => /^(-|\d+\.) \[/m.test(section))
     .map((section) => {
       const links = itemsOf(page, section.split('\n#')[0])
       const items = [...links, ...groupsOf(page, section, `${level}#`)]
@@ -28,14 +28,16 @@ function groupsOf(page, source = readFileSync(join(SITE, page), 'utf8'), level =
     })
 }
 
-/** Returns one group per audience, each ending with its API reference. */
+/** Returns the reading path, and then one group per audience that ends with its API reference. */
 function sidebar() {
   const api = groupsOf('api/index.md')
-  return groupsOf('README.md').map((group) => {
+  const [path, ...audiences] = groupsOf('README.md')
+  const groups = audiences.map((group) => {
     const reference = api.find(({ text }) => text === group.text)
     if (reference === undefined) throw new Error(`api.js has no section "${group.text}"`)
     return { ...group, items: [...group.items, { ...reference, text: 'API reference' }] }
   })
+  return [{ ...path, collapsed: false }, ...groups]
 }
 
 /** Renders `mermaid` code blocks as diagrams, as GitHub does. */

@@ -70,6 +70,13 @@ test("the manual's index links to every page", () => {
   expect(unlisted).toEqual(['apps/docs/README.md'])
 })
 
+test('every page of the manual has a distinct title, and a distinct name in the index', () => {
+  const repeated = (names: string[]) => names.filter((name, at) => names.indexOf(name) !== at)
+  const manual = pages.filter((page) => page.startsWith('apps/docs/'))
+  expect(repeated(manual.map((page) => read(page).split('\n')[0]!))).toEqual([])
+  expect(repeated(read('apps/docs/README.md').match(/\[.+?\](?=\()/g)!)).toEqual([])
+})
+
 test('no documented command installs Coracle packages from a registry, until all of them do', () => {
   const fromRegistry = /\b(npm (i|install)|(pnpm|yarn|bun) add) .*@coracle\/[\w-]+(?![\w@-])/
   const isPublished = fromRegistry.test(read(LIBRARY_GUIDE))
