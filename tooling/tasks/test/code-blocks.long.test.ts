@@ -108,6 +108,7 @@ test('user-facing TypeScript examples compile in strict mode', async () => {
     ...thirdParty,
     '@types/node',
     '@photostructure/sqlite',
+    'vitest',
   ])
   const files = new Map([
     ['tsconfig.json', JSON.stringify({ compilerOptions })],

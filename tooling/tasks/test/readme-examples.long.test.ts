@@ -3,7 +3,7 @@ import { readdirSync } from 'node:fs'
 import { readFile, writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import { promisify } from 'node:util'
-import { freeAddresses, freePorts } from '@coracle/tooling-test-support'
+import { freePorts } from '@coracle/tooling-test-support'
 import { expect, test } from 'vitest'
 import { findBlocks } from '../markdown.js'
 import { stripTypes } from '../strip-types.js'
@@ -33,12 +33,11 @@ const TIMEOUT_MS = 60_000
  * as a module.
  */
 const MODULE = /^\/\/ ([\w-]+)\.mts\n/
-const VITEST = /^\/\/ \S+\.test\.mts: npx vitest run\n/
 /**
  * Matches runnable examples: code blocks that have an import and either print output or define
  * tests.
  */
-const PROGRAM = /^import .*(console\.log|'node:test'|'vitest')/ms
+const PROGRAM = /^import .*(console\.log|'node:test')/ms
 
 /** Runs an example in an empty project and returns its stdout. */
 async function runExample({ code, installed, modules }: Omit<Example, 'page'>): Promise<string> {
@@ -47,28 +46,16 @@ async function runExample({ code, installed, modules }: Omit<Example, 'page'>): 
   const cwd = await projectWith(installed)
   for (const module of modules)
     await writeFile(join(cwd, `${MODULE.exec(module)![1]}.mjs`), stripTypes(module))
-  const file = VITEST.test(code) ? 'example.test.mjs' : 'example.mjs'
-  await writeFile(join(cwd, file), stripTypes(code))
-  const args = VITEST.test(code) ? ['node_modules/vitest/vitest.mjs', 'run', '--no-color'] : [file]
+  await writeFile(join(cwd, 'example.mjs'), stripTypes(code))
   const options = {
     cwd,
     env: { AWS_EC2_METADATA_DISABLED: 'true' },
     timeout: TIMEOUT_MS,
     killSignal: 'SIGKILL',
   } as const
-  const { stdout, stderr } = await run(process.execPath, args, options)
+  const { stdout, stderr } = await run(process.execPath, ['example.mjs'], options)
   expect(stderr).toBe('')
   return stdout
-}
-
-/** Wraps a client example so that it connects to a temporary server. */
-function withServer({ code, installed, ...example }: Example): Example {
-  const program = `
-    import { startServer } from '@coracle/etcd-api'
-    const server = await startServer({ listen: ['127.0.0.1:0'] })
-    ${code.replaceAll(/endpoints: \[.*?\]/g, 'endpoints: server.addresses')}
-    await server.close()`
-  return { ...example, code: program, installed: [...installed, '@coracle/etcd-api'] }
 }
 
 function examplesOf(page: string): Example[] {
@@ -160,9 +147,9 @@ test.each(guides.flatMap(examplesOf))(
   { timeout: 2 * TIMEOUT_MS },
   async (example) => {
     const { code } = example
-    const output = await runExample(code.includes('etcdClient(') ? withServer(example) : example)
+    const output = await runExample(example)
     const expected = code.match(/(?<=console\.log.* \/\/ ).*\n/g)?.join('')
-    expect(output).toEqual(expected ?? expect.stringMatching(/ pass [1-9]|Tests +[1-9]\d* passed/))
+    expect(output).toEqual(expected ?? expect.stringMatching(/ pass [1-9]/))
   },
 )
 
