@@ -2,6 +2,7 @@
  * Tests and helpers that transport-tcp and transport-grpc share. The tests need Node's sockets, or cover
  * options beyond the transport contract, so they are not part of raft-core's conformance suite.
  */
+export { testClosing } from './closing.ts'
 export { testDuplicates } from './duplicates.ts'
 export { testHostNames } from './host-names.ts'
 export { testIpv6 } from './ipv6.ts'

@@ -1,4 +1,5 @@
 import {
+  testClosing,
   testDuplicates,
   testHostNames,
   testIpv6,
@@ -11,6 +12,7 @@ import { grpcTransport } from '../src/index.ts'
 import { resolveOptions } from '../src/options.ts'
 import { startNode } from './nodes.ts'
 
+testClosing(grpcTransport)
 testDuplicates(grpcTransport)
 testHostNames(startNode)
 testIpv6(startNode)

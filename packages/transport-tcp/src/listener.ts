@@ -64,7 +64,7 @@ export class Listener {
     })
   }
 
-  /** Resolves once all endpoints are listening. If any fails, closes the others and rejects. */
+  /** Resolves once all endpoints are listening or closed. If any fails, closes the others and rejects. */
   async listen(): Promise<void> {
     try {
       for (const endpoint of this.#endpoints) await this.#bind(endpoint)
@@ -132,6 +132,8 @@ export class Listener {
   #bind({ server, place }: Endpoint): Promise<void> {
     return new Promise((resolve, reject) => {
       server.once('error', (cause) => reject(listenError(place, cause)))
+      // If the server is closed first, Node abandons `listen`, and never calls its callback.
+      server.once('close', resolve)
       // `exclusive` prevents node:cluster workers from sharing the port.
       server.listen({ ...place, exclusive: true }, () => {
         // Once the server is listening, errors such as file descriptor exhaustion affect only one

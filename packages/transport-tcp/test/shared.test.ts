@@ -1,4 +1,5 @@
 import {
+  testClosing,
   testDuplicates,
   testHostNames,
   testIpv6,
@@ -11,6 +12,7 @@ import { tcpTransport } from '../src/index.ts'
 import { resolveOptions } from '../src/options.ts'
 import { startNode } from './nodes.ts'
 
+testClosing(tcpTransport)
 testDuplicates(tcpTransport)
 testHostNames(startNode)
 testIpv6(startNode)
