@@ -117,6 +117,8 @@ class Server implements GrpcServer {
         onConnection: (socket) => this.accept(socket),
       })
       this.#listeners.push(listener)
+      // `ready` may have rejected in the meantime, and `close` did not know this listener.
+      if (this.#stopped !== null) await listener.close()
       ports.set(address, listener.port)
     }
     this.addresses = parsed.map((address, at) =>

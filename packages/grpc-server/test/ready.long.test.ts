@@ -3,6 +3,7 @@ import { once } from 'node:events'
 import type { Socket } from 'node:net'
 import { duplexPair } from 'node:stream'
 import { setImmediate } from 'node:timers/promises'
+import { freeAddresses } from '@coracle/tooling-test-support'
 import { expect, onTestFinished, test, vi } from 'vitest'
 import { FrameType } from '../src/http2/frames.ts'
 import { grpcServer } from '../src/index.ts'
@@ -85,6 +86,14 @@ test('the server closes if it cannot become ready', async () => {
   const [, socket] = duplexPair()
   server.accept(socket as Socket)
   expect(socket.destroyed).toBe(true)
+})
+
+test('the ports are freed if the server fails to become ready before it listens', async () => {
+  const ready = Promise.reject(new Error('no data'))
+  const listen = await freeAddresses(2)
+  await (await grpcServer({ services: {}, listen, ready })).close()
+  await using successor = await grpcServer({ services: {}, listen })
+  expect(successor.addresses).toEqual(listen)
 })
 
 async function settled(): Promise<void> {
