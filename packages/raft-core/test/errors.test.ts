@@ -1,4 +1,5 @@
 import { expect, test } from 'vitest'
+import { corruptionError } from '../src/contracts/data-directory.ts'
 import type * as Errors from '../src/errors.ts'
 import { InvariantError, RaftError, StorageError } from '../src/index.ts'
 
@@ -41,4 +42,19 @@ test('a storage error has its problem and its advice as separate fields', () => 
   const error = new StorageError('CORRUPT', 'is missing', { location: 'd', advice: 'mount it' })
   expect([error.problem, error.advice]).toEqual(['data directory d is missing', 'mount it'])
   expect(error.message).toBe('data directory d is missing; mount it')
+})
+
+test.each(['advice', 'problem'])('a program can give a storage error its own %s', (name) => {
+  class WithField extends StorageError {
+    override readonly advice = 'own'
+    override readonly problem = 'own'
+  }
+  class WithGetter extends StorageError {}
+  Object.defineProperty(WithGetter.prototype, name, { get: () => 'own' })
+  const errors = [
+    new WithField('IO_FAILED', 'is throttled', { location: 'd' }),
+    new WithGetter('IO_FAILED', 'is throttled', { location: 'd' }),
+    Object.assign(corruptionError('d', 'a checksum is wrong'), { [name]: 'own' }),
+  ]
+  for (const error of errors) expect(error).toHaveProperty(name, 'own')
 })

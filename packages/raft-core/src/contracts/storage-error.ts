@@ -27,7 +27,7 @@ export class StorageError extends Error {
   /** The data directory. */
   readonly location: string
   /**
-   * The message without the library's advice, for a program that has its own procedures.
+   * The message without the library's advice, for a program that has its own procedures. Set with `advice`.
    *
    * @internal
    */
@@ -57,7 +57,10 @@ export class StorageError extends Error {
     )
     this.code = code
     this.location = location
+    // Subclasses and callers may use these two names for their own properties.
+    if (advice === undefined) return
     // Not enumerable, because a printed error would repeat its message.
-    Object.defineProperties(this, { problem: { value: problem }, advice: { value: advice } })
+    for (const [name, value] of Object.entries({ problem, advice }))
+      Object.defineProperty(this, name, { value, writable: true, configurable: true })
   }
 }
