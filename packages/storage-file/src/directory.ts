@@ -89,7 +89,7 @@ async function checkNew(
     const isEmpty = name === 'log-1' && !(await readFile(join(location, name))).some(Boolean)
     if (!isEmpty) throw corruptionError(location, `the file ${MANIFEST_FILE} is missing`)
   }
-  if (!createIfMissing) throw lostDataError(location)
+  if (!createIfMissing) throw lostDataError(location, { hasFiles: true })
 }
 
 /** Deletes orphaned files that a crash left outside the manifest. */

@@ -261,6 +261,7 @@ describe('missing or modified files', () => {
     await using storage = smallStorage(directory.data, { createIfMissing: false })
     await expect(storage.load()).rejects.toMatchObject({
       code: 'CORRUPT',
+      reason: 'missing-data',
       message: expect.stringContaining('all its data is missing'),
     })
     expect(await filesIn(directory.data)).toEqual([])

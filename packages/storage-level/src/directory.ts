@@ -115,7 +115,7 @@ async function openLocked(
     const isNew = !(await checkFormat(database, options))
     if (isNew) {
       if ((before.hasData && !wasInterrupted) || !options.createIfMissing)
-        throw lostDataError(location)
+        throw lostDataError(location, { hasFiles: true })
       await attempt(location, () => initialize(database, fileSystem, options))
     }
     if (isNew || wasInterrupted) await attempt(location, () => fileSystem.remove(INITIALIZING_FILE))

@@ -241,8 +241,9 @@ describe('write-ahead log recovery', () => {
   test('reports an entirely unreadable log as CORRUPT rather than empty', async () => {
     await writeSome()
     await truncate(await journal(), 10)
-    const { code, message } = await failure()
+    const { code, reason, message } = await failure()
     expect(code).toBe('CORRUPT')
+    expect(reason).toBeUndefined()
     expect(message).toContain('all its data is missing')
   })
 
@@ -345,9 +346,9 @@ describe('missing files', () => {
   test('reports CORRUPT for a missing or wiped directory if createIfMissing is false', async () => {
     const open = (): Promise<Stored> => levelStorage({ location, createIfMissing: false }).load()
     const lost = { code: 'CORRUPT', message: expect.stringContaining('replace this member') }
-    await expect(open()).rejects.toMatchObject(lost)
+    await expect(open()).rejects.toMatchObject({ ...lost, reason: 'missing-data' })
     await mkdir(location)
-    await expect(open()).rejects.toMatchObject(lost)
+    await expect(open()).rejects.toMatchObject({ ...lost, reason: 'missing-data' })
     expect(await readdir(location)).toEqual([])
     await writeSome()
     await truncate(await journal(), 0)

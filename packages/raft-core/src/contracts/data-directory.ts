@@ -48,18 +48,23 @@ export function corruptionError(location: string, what: string, cause?: unknown)
 }
 
 /**
- * Creates the error for an existing node whose data directory is empty or missing.
+ * Creates the error for an existing node whose data is missing. If the directory still has the
+ * storage's files, its volume is mounted, so a restart cannot help.
  *
  * @internal
  */
-export function lostDataError(location: string): StorageError {
+export function lostDataError(
+  location: string,
+  { hasFiles = false }: { readonly hasFiles?: boolean } = {},
+): StorageError {
   const message =
     'is missing, or all its data is missing (first check the path, and that the disk is mounted)'
   const advice =
     `${REPLACE_ADVICE} if it has run before: start a node with a new id, and call replaceMember on the ` +
     'leader, or move the groups of a host to it. Without a quorum, recover another member instead. ' +
     'If it has never run, create its data in a separate step that exits, with createIfMissing: true'
-  return new StorageError('CORRUPT', message, { location, advice })
+  const reason = hasFiles ? undefined : 'missing-data'
+  return new StorageError('CORRUPT', message, { location, reason, advice })
 }
 
 /** @internal */

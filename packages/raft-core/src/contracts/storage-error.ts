@@ -8,7 +8,7 @@ import { recognizeCopies } from '../package-instances.ts'
  * | `LOCKED` | stop the other process that uses the directory, or use another directory |
  * | `NOT_A_STORAGE` | use another directory, because this one contains unrelated files |
  * | `NEWER_FORMAT` | run the newer version that wrote the directory |
- * | `CORRUPT` | replace this member, because it may have lost votes and log entries |
+ * | `CORRUPT` | replace this member, because it may have lost votes and log entries; but first see `reason` |
  * | `IO_FAILED` | fix the `cause` (full disk, permissions, failing device), then restart |
  */
 export type StorageErrorCode = 'LOCKED' | 'NOT_A_STORAGE' | 'NEWER_FORMAT' | 'CORRUPT' | 'IO_FAILED'
@@ -26,6 +26,11 @@ export class StorageError extends Error {
   readonly code: StorageErrorCode
   /** The data directory. */
   readonly location: string
+  /**
+   * Set with `CORRUPT` if the directory is missing or empty. Its volume may not be mounted yet, so a
+   * later start can succeed. A later release may add reasons.
+   */
+  declare readonly reason?: 'missing-data'
   /**
    * The message without the library's advice, for a program that has its own procedures. Set with `advice`.
    *
@@ -45,11 +50,12 @@ export class StorageError extends Error {
     options: {
       readonly location: string
       readonly cause?: unknown
+      readonly reason?: 'missing-data' | undefined
       /** @internal */
       readonly advice?: string
     },
   ) {
-    const { location, advice } = options
+    const { location, reason, advice } = options
     const problem = `data directory ${location} ${message}`
     super(
       advice === undefined ? problem : `${problem}; ${advice}`,
@@ -57,6 +63,7 @@ export class StorageError extends Error {
     )
     this.code = code
     this.location = location
+    if (reason !== undefined) this.reason = reason
     // Subclasses and callers may use these two names for their own properties.
     if (advice === undefined) return
     // Not enumerable, because a printed error would repeat its message.
