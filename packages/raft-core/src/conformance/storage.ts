@@ -44,8 +44,9 @@ export interface StorageConformance<Disk> {
   /** Corrupts at least one byte of the latest snapshot's data. Called while no storage is open. */
   readonly damageSnapshot?: (disk: Disk) => Promise<void>
   /**
-   * Set to true if the storage locks its disk, so that a second instance fails to open it. The
-   * contract requires that if two processes can open the same data. Default false.
+   * Enables the tests that a second instance fails to open the same disk. Set it to true whenever two
+   * processes could reach the same data, as with files or a database, because the contract then
+   * requires a lock. Default false, which suits only storage in memory.
    */
   readonly exclusive?: boolean
   /**

@@ -136,7 +136,7 @@ export interface TransportHandlers {
   onSnapshot(message: InstallSnapshot, open: OpenSnapshot): Promise<void>
   /**
    * Called when the transport fails to deliver messages to a peer. This notification is only a
-   * hint, so it does not need to be timely or reliable.
+   * hint, so it does not need to be timely or reliable. Never call it from within `send`.
    */
   onUnreachable(peer: NodeId): void
   /**
