@@ -23,6 +23,7 @@ test.each(['a', 'ab', 'abcde'])(
     const joined = startAll(others)
     const kill = first.startWaiting()
     await eventually(() => expect(first.warnings).toContain('run the bootstrap step here'))
+    expect(first.warnings).toContain('Stop a member before you mount its volume')
     await kill()
 
     await (await first.start(ONCE)).close()

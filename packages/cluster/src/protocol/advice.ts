@@ -42,7 +42,8 @@ export function describeBootstrapWait(reason: WaitReason): string {
     case 'bootstrap-step':
       return (
         'a cluster, because all founders are empty. If the cluster has run before, check that the volumes are mounted. ' +
-        "To create it, stop this member, and run the bootstrap step here (bootstrap: 'once')"
+        'Stop a member before you mount its volume, or the data can be corrupted. ' +
+        "To create the cluster, stop this member, and run the bootstrap step here (bootstrap: 'once')"
       )
     case 'delay':
       return 'any existing cluster to make contact before it bootstraps a new one'
