@@ -48,6 +48,7 @@ export interface Machine {
   readonly port: number
   readonly metricsPort: number
   id: string
+  stdout: string
   stderr: string
   /** The exit code and the signal of the latest service process. */
   exited: Promise<unknown[]>
@@ -91,6 +92,7 @@ export async function createSite(): Promise<Site> {
       port,
       metricsPort,
       id: 'abcde'[at]!,
+      stdout: '',
       stderr: '',
       exited: Promise.resolve([]),
       stop: () => machine.exited,
@@ -108,6 +110,7 @@ export async function createSite(): Promise<Site> {
       run: (script) => shell(localize(script).replaceAll(':8080', `:${port}`), cwd),
       start(args = /^ExecStart=node (.*)/m.exec(unit)![1]!.split(' '), env = {}) {
         const child = spawn(process.execPath, args, { cwd, env })
+        child.stdout.on('data', (text) => (machine.stdout += text))
         child.stderr.on('data', (text) => (machine.stderr += text))
         const exited = once(child, 'close')
         machine.exited = exited

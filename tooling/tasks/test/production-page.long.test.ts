@@ -118,8 +118,16 @@ describe.runIf(['sh', 'curl', 'openssl'].every(isInstalled))("the page's command
     c.start()
     expect(await c.exited).toEqual([1, null])
     expect(c.stderr).toContain('data/raft is missing')
+    for (const flag of ['--first-start', '--join'])
+      await expect(c.run(command(flag))).rejects.toThrow('this ID has run before')
     await startJoining(c, 'd', [a, b])
     await onLeader([a, b], command('/replace'))
+    for (const line of [
+      /^a started at /m,
+      /^a (became leader|follows \w) at/m,
+      /membership a b d$/m,
+    ])
+      await expect.poll(() => a.stdout, PATIENCE).toMatch(line)
     await a.stop('SIGKILL')
     await put(c, 'saved')
     for (const key of 'abc') await get(c, key)
@@ -217,6 +225,10 @@ describe.runIf(['sh', 'curl', 'openssl'].every(isInstalled))("the page's command
     await a.configure()
     await expect(a.run(init.replace('init', 'member'))).rejects.toThrow('takes no flags')
     expect(existsSync(join(a.cwd, 'data/raft'))).toBe(false)
+
+    await copyFile(join(a.cwd, '../ca-key.pem'), join(a.cwd, 'tls/key.pem'))
+    await expect(a.run(init)).rejects.toThrow('key values mismatch')
+    await a.certify()
 
     await a.run(init)
     for (const again of [init, command('--join')])
