@@ -176,6 +176,14 @@ describe('a follower that applies half as fast as the writes arrive', () => {
     expect(warnings).toEqual([expect.stringContaining('has held back commands for a minute')])
   })
 
+  test('warns once if each call takes most of a minute', async () => {
+    await using world = await start()
+    await world.run(15, { a: 4 })
+    world.costs['b'] = () => 40_000
+    await world.run(170, { a: 1 })
+    expect(world.at('b').warnings).toEqual([expect.stringContaining('has held back commands')])
+  })
+
   test('accepts proposals and reports no backlog once it has caught up', async () => {
     await using world = await start()
     await world.run(15, { a: 4 })

@@ -1,8 +1,9 @@
 import { LONG } from '@coracle/tooling-vitest/long'
 import { expect, test } from 'vitest'
 import { decodePackets, encodePacket, Kind } from '../../src/shared-transport/packets.ts'
-import { type Message, type Transport, wrapTransport } from '../../src/index.ts'
-import { COMMAND, createCluster, IDS } from './group-cluster.ts'
+import { type Command, type Message, type Transport, wrapTransport } from '../../src/index.ts'
+import { Gate } from '../support/world.ts'
+import { COMMAND, counter, createCluster, IDS } from './group-cluster.ts'
 import { pass, until, virtualTime } from './network.ts'
 
 async function startPaused(wrap?: (inner: Transport) => Transport) {
@@ -229,4 +230,36 @@ test('a group pauses immediately after background work, and later after a reques
   await c.node('room').read()
   await pass(800)
   expect(isPaused([c])).toBe(false)
+})
+
+test.each([
+  ['does not warn after it has caught up', false, []],
+  ['warns if its state machine hangs', true, ['APPLY_STALLED']],
+])('a lagging follower of a group that pauses %s', async (_, hangs, expected) => {
+  const { a, startGroup } = createCluster()
+  const codes: unknown[] = []
+  const machine = counter()
+  const gate = new Gate()
+  const slowFollower = {
+    maxApplyBytes: 1_024,
+    onWarning: (_: string, code: unknown) => codes.push(code),
+    stateMachine: {
+      ...machine,
+      async apply(commands: readonly Command[]) {
+        await new Promise<void>((resolve) => virtualTime().after?.(50 * commands.length, resolve))
+        await gate.pass()
+        return machine.apply(commands)
+      },
+    },
+  }
+  await startGroup('room', (id) => (id === 'b' ? slowFollower : {}))
+  for (let tick = 0; tick < 60; tick++) {
+    await Promise.all(Array.from({ length: 6 }, () => a.node('room').propose(COMMAND)))
+    await pass(100)
+  }
+  gate.isShut = hangs
+  // A call of `status` would bring the paused node's clock up to date.
+  await pass(130_000)
+  gate.open()
+  expect(codes).toEqual(expected)
 })
