@@ -44,6 +44,13 @@ test('a storage error has its problem and its advice as separate fields', () => 
   expect(error.message).toBe('data directory d is missing; mount it')
 })
 
+test('a subclass of StorageError can pass on options with a reason of its own', () => {
+  class WithGetter extends StorageError {}
+  Object.defineProperty(WithGetter.prototype, 'reason', { get: () => 'quota' })
+  const options = { location: 'd', reason: 'quota' } as { location: string }
+  expect(new WithGetter('IO_FAILED', 'is throttled', options).reason).toBe('quota')
+})
+
 test.each(['advice', 'problem'])('a program can give a storage error its own %s', (name) => {
   class WithField extends StorageError {
     override readonly advice = 'own'

@@ -63,8 +63,8 @@ export class StorageError extends Error {
     )
     this.code = code
     this.location = location
-    if (reason !== undefined) this.reason = reason
-    // Subclasses and callers may use these two names for their own properties.
+    // Subclasses and callers may use these three names for their own options and properties.
+    if (reason === 'missing-data') this.reason = reason
     if (advice === undefined) return
     // Not enumerable, because a printed error would repeat its message.
     for (const [name, value] of Object.entries({ problem, advice }))
