@@ -1,7 +1,7 @@
 /** Follows "Running the key-value store in production" with separate processes. */
 import { spawnSync } from 'node:child_process'
 import { existsSync } from 'node:fs'
-import { copyFile, readFile, rename, writeFile } from 'node:fs/promises'
+import { copyFile, readFile, readlink, rename, symlink, writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import { isInstalled } from '@coracle/tooling-test-support'
 import { describe, expect, test } from 'vitest'
@@ -225,6 +225,11 @@ describe.runIf(['sh', 'curl', 'openssl'].every(isInstalled))("the page's command
     await a.configure()
     await expect(a.run(init.replace('init', 'member'))).rejects.toThrow('takes no flags')
     expect(existsSync(join(a.cwd, 'data/raft'))).toBe(false)
+
+    await symlink('unmounted/raft', join(a.cwd, 'data/raft'))
+    await expect(a.run(init)).rejects.toThrow('mkdir')
+    expect(await readlink(join(a.cwd, 'data/raft'))).toBe('unmounted/raft')
+    await a.wipe()
 
     await copyFile(join(a.cwd, '../ca-key.pem'), join(a.cwd, 'tls/key.pem'))
     await expect(a.run(init)).rejects.toThrow('key values mismatch')
