@@ -60,7 +60,8 @@ export interface StateMachine<Result = unknown> {
    *
    * The request timeout should be at least twenty times the longest call, so by default a call should take
    * at most 0.35 s. Longer calls can cause dropped proposals and leadership transfers, even under a
-   * light load. Lower `maxApplyBytes` to shorten the calls, or raise `requestTimeoutTicks`.
+   * light load. Raise `requestTimeoutTicks`, or lower `maxApplyBytes` if large batches make the calls long.
+   * If each call has a fixed cost, a lower `maxApplyBytes` only reduces the throughput.
    */
   apply(commands: readonly Command[]): readonly Result[] | Promise<readonly Result[]>
 
