@@ -176,6 +176,17 @@ describe('a follower that applies half as fast as the writes arrive', () => {
     expect(warnings).toEqual([expect.stringContaining('has held back commands for a minute')])
   })
 
+  test('does not add up two backlogs', async () => {
+    await using world = await start()
+    for (let round = 0; round < 2; round++) {
+      world.costs['b'] = (commands) => 50 * commands
+      await world.run(50, { a: 4 })
+      world.setCost(() => 0)
+      await world.run(12)
+    }
+    expect(world.at('b').warnings).toEqual([])
+  })
+
   test('warns once if each call takes most of a minute', async () => {
     await using world = await start()
     await world.run(15, { a: 4 })

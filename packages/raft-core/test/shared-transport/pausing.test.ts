@@ -233,15 +233,19 @@ test('a group pauses immediately after background work, and later after a reques
 })
 
 test.each([
-  ['does not warn after it has caught up', false, []],
-  ['warns if its state machine hangs', true, ['APPLY_STALLED']],
-])('a lagging follower of a group that pauses %s', async (_, hangs, expected) => {
+  { seconds: 6, timeoutTicks: 70, hangs: false, expected: [] },
+  { seconds: 6, timeoutTicks: 70, hangs: true, expected: ['APPLY_STALLED'] },
+  { seconds: 70, timeoutTicks: 70, hangs: true, expected: ['BACKLOG', 'APPLY_STALLED'] },
+  { seconds: 100, timeoutTicks: 700, hangs: true, expected: ['BACKLOG', 'APPLY_STALLED'] },
+])('a follower that lags for $seconds s before its group pauses warns $expected', async (row) => {
+  const { seconds, timeoutTicks, hangs, expected } = row
   const { a, startGroup } = createCluster()
   const codes: unknown[] = []
   const machine = counter()
   const gate = new Gate()
   const slowFollower = {
-    maxApplyBytes: 1_024,
+    maxApplyBytes: 512,
+    requestTimeoutTicks: timeoutTicks,
     onWarning: (_: string, code: unknown) => codes.push(code),
     stateMachine: {
       ...machine,
@@ -253,7 +257,7 @@ test.each([
     },
   }
   await startGroup('room', (id) => (id === 'b' ? slowFollower : {}))
-  for (let tick = 0; tick < 60; tick++) {
+  for (let tick = 0; tick < 10 * seconds; tick++) {
     await Promise.all(Array.from({ length: 6 }, () => a.node('room').propose(COMMAND)))
     await pass(100)
   }
