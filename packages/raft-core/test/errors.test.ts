@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest'
-import { corruptionError } from '../src/contracts/data-directory.ts'
+import { corruptionError, lostDataError } from '../src/contracts/data-directory.ts'
 import type * as Errors from '../src/errors.ts'
 import { InvariantError, RaftError, StorageError } from '../src/index.ts'
 
@@ -42,6 +42,11 @@ test('a storage error has its problem and its advice as separate fields', () => 
   const error = new StorageError('CORRUPT', 'is missing', { location: 'd', advice: 'mount it' })
   expect([error.problem, error.advice]).toEqual(['data directory d is missing', 'mount it'])
   expect(error.message).toBe('data directory d is missing; mount it')
+})
+
+test('lost data has a reason only if a volume may be missing', () => {
+  expect(lostDataError('d').reason).toBe('missing-data')
+  expect(lostDataError('d', { hasFiles: true }).reason).toBeUndefined()
 })
 
 test('a subclass of StorageError can pass on options with a reason of its own', () => {

@@ -266,4 +266,14 @@ describe('missing or modified files', () => {
     })
     expect(await filesIn(directory.data)).toEqual([])
   })
+
+  test('reports CORRUPT without a reason for an interrupted creation if createIfMissing is false', async () => {
+    await writeMore()
+    for (const name of await filesIn(directory.data)) await rm(join(directory.data, name))
+    await writeFile(join(directory.data, 'log-1'), Buffer.alloc(16))
+    await using storage = smallStorage(directory.data, { createIfMissing: false })
+    const error: unknown = await storage.load().catch((failure: unknown) => failure)
+    expect(error).toHaveProperty('code', 'CORRUPT')
+    expect(error).not.toHaveProperty('reason')
+  })
 })

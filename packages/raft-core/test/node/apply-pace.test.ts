@@ -119,6 +119,14 @@ describe('below the capacity', () => {
     expect([countOf(outcomes, 'done'), statusOf(world, 'a').term]).toEqual([200, term])
   })
 
+  test('a leader that only the size limit holds back causes no transfer', async () => {
+    const options = { maxUnappliedBytes: 5 * entryBytes(COMMAND) }
+    await using world = await TimedWorld.create(IDS, () => 0, options)
+    world.costs['a'] = () => 300
+    await world.run(10, { a: 30 })
+    expect(statusOf(world, 'a')).toMatchObject({ role: 'leader', isBacklogged: true })
+  })
+
   test('a member that is elected during its replay transfers before any write fails', async () => {
     await using world = await TimedWorld.create(IDS, () => 0)
     await world.run(1, { a: 30 })
@@ -201,7 +209,8 @@ describe('a follower that applies half as fast as the writes arrive', () => {
     const dropped = await world.run(0.1, { b: 1 })
     await world.run(25)
     const accepted = await world.run(0.1, { b: 1 })
-    expect([countOf(dropped, 'failed'), countOf(accepted, 'done')]).toEqual([1, 1])
+    expect(dropped[0]?.error()).toMatchObject({ code: 'PROPOSAL_DROPPED' })
+    expect(countOf(accepted, 'done')).toBe(1)
     expect(statusOf(world, 'b').isBacklogged).toBeUndefined()
   })
 })
