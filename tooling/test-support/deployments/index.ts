@@ -10,13 +10,13 @@ import type { Product } from './product.ts'
  * running its scenario.
  */
 export function testDeployments<Network>(product: Product<Network>): void {
-  type Steps = (fleet: Fleet, usesSockets: boolean) => Promise<void>
+  type Steps = (fleet: Fleet) => Promise<void>
   const deploy = (name: string, sizes: number[], steps: Steps): void => {
     const run = async (size: number, sockets?: string[]): Promise<void> => {
       await using fleet = new Fleet(product, size, sockets)
       await fleet.start(fleet.addresses)
       await fleet.check()
-      await steps(fleet, sockets !== undefined)
+      await steps(fleet)
       await fleet.check()
     }
     test.concurrent.for(sizes)(`${name} (cluster size %i)`, (size) => run(size))
@@ -84,7 +84,7 @@ export function testDeployments<Network>(product: Product<Network>): void {
   deploy(
     'reports and excludes a member that was not wiped before a restore',
     [3, 5],
-    async (fleet, usesSockets) => {
+    async (fleet) => {
       const { last: forgotten, others } = fleet
       const backup = await buffer(fleet.at(forgotten).member.backup())
       await fleet.stop(fleet.addresses)
@@ -94,8 +94,8 @@ export function testDeployments<Network>(product: Product<Network>): void {
       // until the test aborts it.
       const refused = expect(fleet.start([forgotten])).rejects.toThrow(/aside|abort/)
       const joined = fleet.start(others.slice(1))
-      // Sockets open in any order, so the restored member may also detect the conflict. It must
-      // then be restarted once the conflict is resolved.
+      // Directories and sockets open in any order, so the restored member may also detect the conflict.
+      // It must then be restarted once the conflict is resolved.
       const restored = fleet.start([fleet.first]).catch((error: unknown) => error)
       await until(`${forgotten} is named`, () =>
         fleet.messages.some((message) => message.includes(forgotten) && message.includes('aside')),
@@ -103,9 +103,8 @@ export function testDeployments<Network>(product: Product<Network>): void {
       await Promise.all([fleet.stop([forgotten]), refused])
       await fleet.wipe([forgotten])
       const retry = async (error: unknown): Promise<void> => {
-        if (!usesSockets) expect(error).toBeUndefined()
         if (error === undefined) return
-        expect(error).toMatchObject({ code: 'WRONG_STORAGE' })
+        expect(error).toMatchObject({ code: 'WRONG_STORAGE', reason: 'other-cluster' })
         await fleet.start([fleet.first])
       }
       await Promise.all([fleet.start([forgotten]), joined, restored.then(retry)])
