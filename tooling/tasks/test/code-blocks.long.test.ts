@@ -136,8 +136,8 @@ test(`code blocks in the manual fit in ${MAX_COLUMNS} columns`, () => {
         findBlocks(text)
           .filter((code) => !diagrams.includes(code))
           .flatMap((code) => code.split('\n'))
-          // No line continuation works in both PowerShell and POSIX shells.
-          .filter((line) => line.length > MAX_COLUMNS && !line.startsWith('npm install '))
+          // No line continuation works in both PowerShell and POSIX shells, and tests run a unit's command as one line.
+          .filter((line) => line.length > MAX_COLUMNS && !/^(npm install |ExecStart=)/.test(line))
           .map((line) => `${page}: ${line}`)
       )
     },
