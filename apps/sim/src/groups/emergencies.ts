@@ -203,7 +203,7 @@ function findProblem(hosts: readonly Host[], host: Host, name: string): string |
   if (running === null) return `${id} is down`
   // Two groups of one name may need the same process, and then wait for an operator.
   const clusters = new Set(hosts.flatMap((each) => clusterOn(each, name) ?? []))
-  const isBlocked = clusters.size > 1 && host.blockedRebuilds.has(name)
+  const isBlocked = clusters.size > 1 && hosts.some((each) => each.nameConflicts.has(name))
   if (!isBlocked && running.status().rollback?.groups.includes(name))
     return `${id} still rebuilds ${name}`
   if (!stored.has(name) && !running.list().includes(name)) return null

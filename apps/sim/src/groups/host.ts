@@ -99,7 +99,9 @@ const EXPECTED_WARNING = new RegExp(
 )
 const CONFLICT_WARNING =
   /cannot join|earlier create|another cluster|created twice|initial voters|[rR]ollback|[Aa]nother group/
-const BLOCKED_REBUILD = /^group "(.+?)".*(has another replica or group|belongs to another group)/
+/** The leader warns if it finds the other group before it adds the member, and otherwise the member warns. */
+const NAME_CONFLICT =
+  /^group "(.+?)".*(has another replica or group|(belongs to|has a replica of) another group)/
 /** The keys of a group's data start with `d` and the group's number. */
 const DATA_KEY = /^64.{16}/
 
@@ -119,8 +121,8 @@ export class Host extends SimulatedHost<RunningGroupHost<Replica>, World> {
   /** The groups that fail to start, to apply commands and to delete their state. */
   readonly failing: Set<string> = new Set()
   readonly stored: Map<string, Stored> = new Map()
-  /** The groups whose rebuild needs a process that has another group of the same name. */
-  readonly blockedRebuilds: Set<string> = new Set()
+  /** The groups of which this process has warned that a member has another group of the same name. */
+  readonly nameConflicts: Set<string> = new Set()
   replicasCreated = 0
   lastLoadMs = 0
   /** A value of `allowRollback` that the operator never removes. */
@@ -329,8 +331,8 @@ export class Host extends SimulatedHost<RunningGroupHost<Replica>, World> {
       onWarning: (message) => {
         if (!process.isAlive()) return
         world.record('warning', `${id}: ${message}`)
-        const [, blocked] = BLOCKED_REBUILD.exec(message) ?? []
-        if (blocked !== undefined) this.blockedRebuilds.add(blocked)
+        const [, blocked] = NAME_CONFLICT.exec(message) ?? []
+        if (blocked !== undefined) this.nameConflicts.add(blocked)
         // The operator restarts the next process in the middle of a rebuild.
         if (this.forgottenRollback === true && message.includes('not restored after')) return
         if (isHarsh && CONFLICT_WARNING.test(message)) return
