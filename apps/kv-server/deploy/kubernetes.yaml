@@ -1,5 +1,5 @@
 # Rendered by helm from the chart in this directory, whose files have the SHA-256
-# ed376abe2a9de98d56790758fed09837e48d795f933cf2cd276f3e3b79ec11a1
+# 8cabf9f254a8ef1757e38d3ba4e03bbb885e7135b61f1648c6f4936d3a749679
 ---
 # Source: coracle/templates/disruption-budget.yaml
 # Node drains may evict only one member at a time.
@@ -10,7 +10,7 @@ metadata:
   labels:
     app.kubernetes.io/name: coracle
     app.kubernetes.io/instance: coracle
-    app.kubernetes.io/version: "0.13.0"
+    app.kubernetes.io/version: "1.0.0"
     app.kubernetes.io/managed-by: Helm
 spec:
   maxUnavailable: 1
@@ -29,7 +29,7 @@ metadata:
   labels:
     app.kubernetes.io/name: coracle
     app.kubernetes.io/instance: coracle
-    app.kubernetes.io/version: "0.13.0"
+    app.kubernetes.io/version: "1.0.0"
     app.kubernetes.io/managed-by: Helm
 data:
   ETCD_INITIAL_CLUSTER: "coracle-0=http://coracle-0.coracle-members.default.svc:2380,coracle-1=http://coracle-1.coracle-members.default.svc:2380,coracle-2=http://coracle-2.coracle-members.default.svc:2380"
@@ -46,7 +46,7 @@ metadata:
   labels:
     app.kubernetes.io/name: coracle
     app.kubernetes.io/instance: coracle
-    app.kubernetes.io/version: "0.13.0"
+    app.kubernetes.io/version: "1.0.0"
     app.kubernetes.io/managed-by: Helm
 spec:
   selector:
@@ -64,7 +64,7 @@ metadata:
   labels:
     app.kubernetes.io/name: coracle
     app.kubernetes.io/instance: coracle
-    app.kubernetes.io/version: "0.13.0"
+    app.kubernetes.io/version: "1.0.0"
     app.kubernetes.io/managed-by: Helm
 spec:
   clusterIP: None
@@ -86,10 +86,10 @@ metadata:
   labels:
     app.kubernetes.io/name: coracle
     app.kubernetes.io/instance: coracle
-    app.kubernetes.io/version: "0.13.0"
+    app.kubernetes.io/version: "1.0.0"
     app.kubernetes.io/managed-by: Helm
   annotations:
-    checksum/rollout: "a161bbcc7a96dc5d71c2d2d671d0be187ee1b6bd16b9af20e3c083d41e221352"
+    checksum/rollout: "d0f974ae5374f16d287a7d8f14481dfad1126bfb69a8b35ddf90672e1585e752"
     # Read by the checks of the next upgrade.
     coracle/chart: "coracle"
     coracle/replicas: "3"
@@ -108,7 +108,7 @@ spec:
       labels:
         app.kubernetes.io/name: coracle
         app.kubernetes.io/instance: coracle
-        app.kubernetes.io/version: "0.13.0"
+        app.kubernetes.io/version: "1.0.0"
         app.kubernetes.io/managed-by: Helm
     spec:
       automountServiceAccountToken: false
@@ -123,7 +123,7 @@ spec:
       terminationGracePeriodSeconds: 30
       containers:
         - name: coracle
-          image: "coracle:0.13.0"
+          image: "coracle:1.0.0"
           imagePullPolicy: IfNotPresent
           securityContext:
             allowPrivilegeEscalation: false
