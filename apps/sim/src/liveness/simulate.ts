@@ -3,7 +3,6 @@ import type { Report } from '../report.ts'
 import { CombinedFaults, drawCombination } from './combined-faults.ts'
 import { Deployment } from './deployment.ts'
 import { SustainedLoad } from './load.ts'
-import { checkLostQuorum } from './lost-quorum.ts'
 import { drawWorkload, OrdinaryLoad, planOf, type Workload } from './ordinary-load.ts'
 import { drawPlan, type Plan } from './plan.ts'
 import { type Scenario, SCENARIOS } from './scenarios.ts'
@@ -12,7 +11,7 @@ import { World } from './world.ts'
 /**
  * With odd seeds, runs sustained load over slow or high-latency links while one member has a persistent fault.
  * Reads and writes must keep completing, leadership must stabilise, and logs must stay bounded. For even seeds,
- * see combined-faults.ts and lost-quorum.ts. For seeds that end in 9, see ordinary-load.ts.
+ * see combined-faults.ts. For seeds that end in 9, see ordinary-load.ts.
  */
 export function simulateLiveness(options: {
   readonly seed: number
@@ -50,7 +49,6 @@ async function runCombined(world: World): Promise<void> {
   const deployment = new Deployment(world)
   await deployment.start()
   await new CombinedFaults(deployment).run()
-  await checkLostQuorum(deployment)
 }
 
 async function run(world: World, scenario: Scenario): Promise<void> {

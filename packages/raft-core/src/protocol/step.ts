@@ -19,7 +19,6 @@ import { noteOutdatedCandidate, recordTransferAttempt } from './priority.ts'
 import { handleReadIndex, handleReadIndexReply } from './read-index.ts'
 import { handleRemoved, isRemoved, rejectRemoved } from './removal.ts'
 import {
-  forgetLeader,
   handlePreVoteReply,
   handleRequestVote,
   handleRequestVoteReply,
@@ -53,18 +52,11 @@ export function step(raft: RaftState, message: ProtocolMessage): void {
   if (raft.foreignNodes.size > 0) raft.foreignNodes.delete(message.from)
   if (checkInitialMember(raft, message)) campaignEarly(raft, message.from)
   if (message.type === 'pre-vote') answerProbe(raft, message)
-  if (hasLeaderSteppedDown(raft, message)) forgetLeader(raft)
   if (isDisruptive(raft, message)) return ignore(raft, message, 'the leader is alive')
   if (message.term > raft.term) becomeFollower(raft, message.term, leaderOf(message))
   else if (message.term < raft.term && !isAnsweredInAnyTerm(message))
     return handleStale(raft, message)
   dispatch(raft, message)
-}
-
-/** Whether the known leader campaigns for a later term. A pre-vote is for the term after its own. */
-function hasLeaderSteppedDown(raft: RaftState, { type, from, term }: ProtocolMessage): boolean {
-  if (from !== raft.leader) return false
-  return type === 'pre-vote' ? term >= raft.term : type === 'request-vote' && term > raft.term
 }
 
 /**

@@ -58,22 +58,14 @@ function tickElection(raft: RaftState): void {
   if (!mayCampaign(raft)) probeForRemoval(raft)
 }
 
-/**
- * Steps down, and asks for pre-votes at once, so that a voter that has paused or is restarting finds
- * the request when it returns. Without pre-vote, that would raise the term of an isolated node.
- */
-function loseQuorum(raft: RaftState): void {
-  becomeFollower(raft, raft.term, null)
-  if (raft.options.preVote && !isApplyStalled(raft)) tickElection(raft)
-}
-
 function tickLeader(raft: RaftState): void {
   tickTransfer(raft)
   tickLeaving(raft)
   tickStalledDisk(raft)
   if (raft.role !== 'leader') return
   if (raft.electionElapsed >= raft.options.electionTicks) {
-    if (raft.options.checkQuorum && !hasActiveQuorum(raft)) return loseQuorum(raft)
+    if (raft.options.checkQuorum && !hasActiveQuorum(raft))
+      return becomeFollower(raft, raft.term, null)
     if (raft.options.checkQuorum && stepDownIfBlocked(raft)) return
     raft.electionElapsed = 0
   }

@@ -127,7 +127,7 @@ describe('transferLeadership', () => {
     await world.tick(15, ['a'])
     const transfer = watchOutcome(world.at('a').node.transferLeadership('b'))
     await world.tick(6, ['a'])
-    expect(world.at('a').node.status()).toMatchObject({ role: 'pre-candidate', leader: null })
+    expect(world.at('a').node.status()).toMatchObject({ role: 'follower', leader: null })
     expect(transfer.state()).toBe('waiting')
     return { world, transfer }
   }

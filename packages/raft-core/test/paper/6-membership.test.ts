@@ -151,8 +151,8 @@ describe('§6 joint consensus combines both memberships', () => {
   })
 
   test.each([
-    [['d', 'e'], 'pre-candidate'],
-    [['b', 'c'], 'pre-candidate'],
+    [['d', 'e'], 'follower'],
+    [['b', 'c'], 'follower'],
     [['b', 'e'], 'leader'],
   ] as const)(
     'CheckQuorum needs a majority of both old and new voters (replies from: %j, expected role: %s)',
@@ -361,7 +361,7 @@ describe('§6 new servers', () => {
       a.receive(heartbeatReply({ from: 'd', term: 2 }))
       a.tick(1)
     }
-    expect(a.raft.role).toBe('pre-candidate')
+    expect(a.raft.role).toBe('follower')
   })
 
   test('learners do not count in elections', () => {

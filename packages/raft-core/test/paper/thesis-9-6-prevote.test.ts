@@ -194,7 +194,7 @@ describe('thesis 6.2 leaders without a majority', () => {
     a.tick(19)
     expect(a.raft.role).toBe('leader')
     a.tick(1)
-    expect(a.raft.role).toBe('pre-candidate')
+    expect(a.raft.role).toBe('follower')
     expect(a.raft.leader).toBe(null)
     expect(a.raft.term).toBe(2)
   })

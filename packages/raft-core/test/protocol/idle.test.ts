@@ -213,7 +213,7 @@ describe('time without ticks', () => {
     a.tick(9)
     expect(a.raft.role).toBe('leader')
     a.tick(1)
-    expect(a.raft.role).toBe('pre-candidate')
+    expect(a.raft.role).toBe('follower')
   })
 
   test('is not mistaken for a process pause, and releases the cached entries', () => {

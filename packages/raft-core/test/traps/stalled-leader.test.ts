@@ -370,7 +370,7 @@ describe('a leader whose process was paused (hashi#503)', () => {
     a.tick(9)
     expect(a.raft.role).toBe('leader')
     a.tick(1)
-    expect(a.raft.role).toBe('pre-candidate')
+    expect(a.raft.role).toBe('follower')
   })
 
   test('restarts its quorum check timer after the pause', () => {
