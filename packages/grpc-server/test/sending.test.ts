@@ -1,4 +1,3 @@
-import assert from 'node:assert/strict'
 import { once } from 'node:events'
 import { until } from '@coracle/tooling-test-support'
 import * as fc from 'fast-check'
@@ -64,6 +63,12 @@ function payloads(client: RawClient, streamId: number): Uint8Array[] {
     .map(({ payload }) => payload)
 }
 
+/** Waits for `length` bytes of a stream. A busy server yields between frames, so a ping can overtake them. */
+async function receive(client: RawClient, streamId: number, length: number): Promise<Uint8Array> {
+  await until(() => join(...payloads(client, streamId)).length >= length)
+  return join(...payloads(client, streamId))
+}
+
 const numbered = (number: number, length: number): Uint8Array =>
   new Uint8Array(length).fill(number % 251)
 
@@ -108,9 +113,9 @@ describe('write coalescing', () => {
     expect(taken).toBe(3)
     expect(payloads(client, 1)).toHaveLength(1)
     client.send(frame(FrameType.WINDOW_UPDATE, 0, 1, uint32(1 << 20)))
-    await client.pingRoundTrip()
+    const expected = join(...messages.map(message))
+    expect(await receive(client, 1, expected.length)).toEqual(expected)
     expect(taken).toBe(100)
-    expect(join(...payloads(client, 1))).toEqual(join(...messages.map(message)))
     expect(payloads(client, 1)).toHaveLength(3)
   })
 })
@@ -151,15 +156,14 @@ describe('lazily encoded message', () => {
       }
     }
     calls[0]!.write({ byteLength: 200_000, pieces })
-    await client.pingRoundTrip()
-    expect(join(...payloads(client, 1))).toHaveLength(65_535)
     await until(() => made > 7)
     await client.pingRoundTrip()
+    expect(join(...payloads(client, 1))).toHaveLength(65_535)
     expect(made).toBe(14)
     client.send(frame(FrameType.WINDOW_UPDATE, 0, 0, uint32(1 << 20)))
     client.send(frame(FrameType.WINDOW_UPDATE, 0, 1, uint32(1 << 20)))
-    await client.pingRoundTrip()
-    assert.deepEqual(join(...payloads(client, 1)), message(join(...PIECES)))
+    const expected = message(join(...PIECES))
+    expect(Buffer.compare(await receive(client, 1, expected.length), expected)).toBe(0)
   })
 
   test('yields to the event loop even when flow control does not block', async () => {
