@@ -41,13 +41,18 @@ export function KeysView() {
 function Search({ search }: { search: Key }) {
   const input = useRef<HTMLInputElement>(null)
   const [typed, setTyped] = useState(search)
-  useLayoutEffect(() => setTyped(search), [search])
+  // The URL changes asynchronously, so the user may have typed more since it was submitted.
+  const submitted = useRef<Key | null>(null)
+  useLayoutEffect(() => {
+    if (search !== submitted.current) setTyped(search)
+    submitted.current = null
+  }, [search])
   useEffect(() => {
     if (typed === search) return undefined
-    const timer = setTimeout(
-      () => location.replace(hrefOf('keys', { ...shownRange(), search: typed })),
-      TYPING_PAUSE_MS,
-    )
+    const timer = setTimeout(() => {
+      submitted.current = typed
+      location.replace(hrefOf('keys', { ...shownRange(), search: typed }))
+    }, TYPING_PAUSE_MS)
     return () => clearTimeout(timer)
   }, [typed])
   useEffect(() => {

@@ -61,6 +61,24 @@ test('paginates a table and looks up rows by primary key and index', async () =>
   await sees(page, ofAll(TICKETS / 5))
 })
 
+test.each([
+  ['tables?name=tickets', '.lookup input', 'glo', 'globex'],
+  ['keys', 'input[type=search]', 'de', 'desk'],
+])('%s keeps text that is typed while the URL changes', async (view, selector, first, whole) => {
+  const page = await open(`${url}#/${view}`)
+  // This listener runs before the console's own.
+  await page.addInitScript(`addEventListener('hashchange', () => {
+    const input = document.querySelector('${selector}')
+    input.value = '${whole}'
+    input.dispatchEvent(new Event('input'))
+  }, { once: true })`)
+  await page.reload()
+  const input = page.locator(selector).first()
+  await input.fill(first)
+  await page.waitForURL(({ hash }) => hash.endsWith(`=${whole}`))
+  expect(await input.inputValue()).toBe(whole)
+})
+
 test('editing a row enforces unique indexes and detects concurrent changes', async () => {
   const markup = '<img src=x onerror=alert(1)>'
   await server.client.put('desk/users/eve', `{"${markup}":"${markup}","id":9007199254740993,"x":0}`)
