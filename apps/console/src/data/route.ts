@@ -36,6 +36,12 @@ type Parameters = Partial<
 export const route = signal(parse())
 addEventListener('hashchange', () => (route.value = parse()))
 
+/** Updates the route at once. Until `hashchange`, a user could type text that the new route would overwrite. */
+export function replaceRoute(href: string): void {
+  location.replace(href)
+  route.value = parse()
+}
+
 export function hrefOf(view: View, parameters: Parameters = {}): string {
   const given = Object.entries(parameters).flatMap(([name, value]) =>
     value ? [[name, value]] : [],

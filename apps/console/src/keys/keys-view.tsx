@@ -1,7 +1,7 @@
 import { useEffect, useLayoutEffect, useRef, useState } from 'preact/hooks'
 import type { Key } from '../api.ts'
 import { isLive, isPaused, useChanges } from '../data/changes.ts'
-import { hrefOf, route, shownRange } from '../data/route.ts'
+import { hrefOf, replaceRoute, route, shownRange } from '../data/route.ts'
 import { WriteButton } from '../parts/dialog.tsx'
 import { Icon } from '../parts/icon.tsx'
 import { Heading } from '../parts/layout.tsx'
@@ -41,18 +41,13 @@ export function KeysView() {
 function Search({ search }: { search: Key }) {
   const input = useRef<HTMLInputElement>(null)
   const [typed, setTyped] = useState(search)
-  // The URL changes asynchronously, so the user may have typed more since it was submitted.
-  const submitted = useRef<Key | null>(null)
-  useLayoutEffect(() => {
-    if (search !== submitted.current) setTyped(search)
-    submitted.current = null
-  }, [search])
+  useLayoutEffect(() => setTyped(search), [search])
   useEffect(() => {
     if (typed === search) return undefined
-    const timer = setTimeout(() => {
-      submitted.current = typed
-      location.replace(hrefOf('keys', { ...shownRange(), search: typed }))
-    }, TYPING_PAUSE_MS)
+    const timer = setTimeout(
+      () => replaceRoute(hrefOf('keys', { ...shownRange(), search: typed })),
+      TYPING_PAUSE_MS,
+    )
     return () => clearTimeout(timer)
   }, [typed])
   useEffect(() => {

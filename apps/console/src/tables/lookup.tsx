@@ -1,7 +1,7 @@
 /** Row lookup by primary key or index. The query is stored in the URL. */
-import { useEffect, useLayoutEffect, useRef, useState } from 'preact/hooks'
+import { useEffect, useLayoutEffect, useState } from 'preact/hooks'
 import type { Key, RequestOf, Table } from '../api.ts'
-import { hrefOf, route } from '../data/route.ts'
+import { hrefOf, replaceRoute, route } from '../data/route.ts'
 import { Choice } from '../parts/layout.tsx'
 
 export type RowQuery = Pick<RequestOf<'rows'>, 'index' | 'values' | 'reverse'>
@@ -32,18 +32,12 @@ export function Lookup({ database, table, query }: QueryProps) {
       order: reverse ? 'descending' : '',
     })
   const [wanted, shown] = [toHref({ ...query, values: takeFilled(typed) }), toHref(query)]
-  // The URL changes asynchronously, so the user may have typed more since it was submitted.
-  const submitted = useRef('')
   useLayoutEffect(() => {
-    if (wanted !== shown && shown !== submitted.current) setTyped(query.values)
-    submitted.current = ''
+    if (wanted !== shown) setTyped(query.values)
   }, [shown])
   useEffect(() => {
     if (wanted === shown) return undefined
-    const timer = setTimeout(() => {
-      submitted.current = wanted
-      location.replace(wanted)
-    }, TYPING_PAUSE_MS)
+    const timer = setTimeout(() => replaceRoute(wanted), TYPING_PAUSE_MS)
     return () => clearTimeout(timer)
   }, [wanted])
   const labels = listLabels(table, query.index)
