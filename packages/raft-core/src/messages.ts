@@ -42,6 +42,14 @@ interface WithPendingClusterId extends WithClusterId {
   readonly pendingClusterId?: ClusterId
 }
 
+interface WithExpectation {
+  /**
+   * Set by a leader that knows that the receiver has stored the entry with the cluster id. A receiver
+   * without that entry has lost its data, and stops. Older releases omit and ignore this field.
+   */
+  readonly expectsData?: true
+}
+
 /**
  * Leaders and candidates include their address in messages, so that a receiver with an outdated
  * membership can still reply.
@@ -145,7 +153,7 @@ export interface RequestVoteReply extends Header<'request-vote-reply'> {
 
 /** Sent by the leader to replicate entries (Fig. 2). */
 export interface AppendEntries
-  extends Header<'append-entries'>, WithPendingClusterId, WithReceipts {
+  extends Header<'append-entries'>, WithPendingClusterId, WithReceipts, WithExpectation {
   /**
    * The term and index of the entry that precedes `entries` (prevLogTerm and prevLogIndex in the
    * paper).
@@ -186,7 +194,7 @@ export interface Commit extends Header<'commit'> {
 
 /** Resets the followers' election timers, announces the commit index, and confirms leadership. */
 export interface Heartbeat
-  extends Header<'heartbeat'>, WithAddress, WithPendingClusterId, WithReceipts {
+  extends Header<'heartbeat'>, WithAddress, WithPendingClusterId, WithReceipts, WithExpectation {
   /** The leader's commit index, capped at the follower's last acknowledged entry. */
   readonly commitIndex: LogIndex
   readonly round: number
@@ -209,7 +217,8 @@ interface WithGroups {
 }
 
 /** Starts a snapshot transfer (Fig. 13). The reply is an {@link AppendEntriesReply}. */
-export interface InstallSnapshot extends Header<'install-snapshot'>, WithClusterId, WithGroups {
+export interface InstallSnapshot
+  extends Header<'install-snapshot'>, WithClusterId, WithGroups, WithExpectation {
   readonly meta: SnapshotMeta
   /**
    * Set if the sender supports incremental snapshots, which omit data that the receiver already

@@ -41,7 +41,7 @@ import {
 } from './records.ts'
 
 /** The message format version used for encoding. All versions since 1 can be decoded. */
-export const MESSAGE_VERSION = 11
+export const MESSAGE_VERSION = 12
 
 /** The array index is the type code on the wire, so new types must be appended. */
 const MESSAGE_TYPES = [
@@ -206,7 +206,8 @@ function writeFields(writer: Writer, message: Message): void {
       writeClusterId(writer, message)
       writer.boolean(message.incremental === true)
       writeGroups(writer, message)
-      return writeInitialVoters(writer, message)
+      writeInitialVoters(writer, message)
+      return writer.boolean(message.expectsData === true)
     case 'timeout-now':
       return
     case 'read-index':
@@ -252,6 +253,8 @@ const ORDER_SINCE = 10
 const GROUPS_SINCE = 10
 /** The message format version that added the `initialVoters` field. */
 const INITIAL_VOTERS_SINCE = 11
+/** The message format version that added the `expectsData` field. */
+const EXPECTATION_SINCE = 12
 /** The size of an encoded `Receipt` in bytes, excluding the node id. */
 const RECEIPT_BYTES = 29
 
@@ -290,7 +293,14 @@ function readPriority(reader: Reader, version: number): WithPriority {
   return version >= STANDBY_SINCE && reader.boolean() ? { ...fields, standby: true } : fields
 }
 
-type Tail = Pick<Heartbeat, 'clusterId' | 'pendingClusterId' | 'receipts' | 'initialVoters'>
+type Expectation = Pick<Heartbeat, 'expectsData'>
+
+function readExpectation(reader: Reader, version: number): Expectation | null {
+  return version >= EXPECTATION_SINCE && reader.boolean() ? { expectsData: true } : null
+}
+
+type Tail = Pick<Heartbeat, 'clusterId' | 'pendingClusterId' | 'receipts' | 'initialVoters'> &
+  Expectation
 
 /**
  * Writes the trailing fields shared by heartbeats and AppendEntries. One flag covers the pending id
@@ -302,17 +312,23 @@ function writeTail(writer: Writer, message: Tail): void {
   writeReceipts(writer, message)
   const hasMore = message.pendingClusterId !== undefined || message.initialVoters !== undefined
   writer.boolean(hasMore)
-  if (!hasMore) return
-  writer.u64(message.pendingClusterId ?? 0)
-  writeInitialVoters(writer, message)
+  if (hasMore) {
+    writer.u64(message.pendingClusterId ?? 0)
+    writeInitialVoters(writer, message)
+  }
+  writer.boolean(message.expectsData === true)
 }
 
 function readTail(reader: Reader, version: number): Tail {
   const tail = readReceipts(reader, version, readClusterId(reader, version))
-  if (version < PENDING_IDS_SINCE || !reader.boolean()) return tail
+  return Object.assign(tail, readPending(reader, version), readExpectation(reader, version))
+}
+
+function readPending(reader: Reader, version: number): Tail | null {
+  if (version < PENDING_IDS_SINCE || !reader.boolean()) return null
   const pendingClusterId = reader.u64()
   const pending = pendingClusterId === 0 ? {} : { pendingClusterId }
-  return { ...tail, ...pending, ...readInitialVoters(reader, version) }
+  return { ...pending, ...readInitialVoters(reader, version) }
 }
 
 function writeReceipts(writer: Writer, { receipts }: Tail): void {
@@ -407,7 +423,12 @@ function readFields(reader: Reader, type: MessageType, source: Source, term: Ter
       const message = { type, from, to, term, meta, ...readClusterId(reader, version) }
       const incremental = version >= INCREMENTAL_SINCE && reader.boolean()
       const tail = { ...readGroups(reader, version), ...readInitialVoters(reader, version) }
-      return { ...message, ...(incremental && { incremental }), ...tail }
+      return {
+        ...message,
+        ...(incremental && { incremental }),
+        ...tail,
+        ...readExpectation(reader, version),
+      }
     }
     case 'timeout-now':
       return { type, from, to, term }

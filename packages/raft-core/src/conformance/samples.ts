@@ -26,6 +26,7 @@ type OptionalField<T> = T extends Uint8Array | string | number | boolean | undef
 const OPTIONAL_FIELDS: Record<Exclude<OptionalField<Message>, 'groups'>, true> = {
   clusterId: true,
   copy: true,
+  expectsData: true,
   incremental: true,
   initialVoters: true,
   lastAppended: true,
@@ -108,7 +109,8 @@ function completeMessages(): { [Type in MessageType]: Complete<Extract<Message, 
   }
   const cluster = { clusterId, initialVoters: ['007', 'a', "c, 'ü' 节点"] } as const
   const candidate = { ...head, lastLog: position, address, ...cluster }
-  const leader = { ...head, commitIndex, round, ...cluster, pendingClusterId: large(11), receipts }
+  const fromLeader = { ...head, ...cluster, expectsData: true } as const
+  const leader = { ...fromLeader, commitIndex, round, pendingClusterId: large(11), receipts }
   return {
     'pre-vote': { type: 'pre-vote', ...candidate, priority },
     'pre-vote-reply': { type: 'pre-vote-reply', ...head, granted: true },
@@ -146,9 +148,8 @@ function completeMessages(): { [Type in MessageType]: Complete<Extract<Message, 
     },
     'install-snapshot': {
       type: 'install-snapshot',
-      ...head,
+      ...fromLeader,
       meta: { position, membership, membershipIndex: large(10) },
-      ...cluster,
       incremental: true,
     },
     'timeout-now': { type: 'timeout-now', ...head },
@@ -181,6 +182,7 @@ function completeMessages(): { [Type in MessageType]: Complete<Extract<Message, 
 const NEVER_ZERO = new Set([
   'clusterId',
   'commands',
+  'expectsData',
   'incremental',
   'initialVoters',
   'membership',

@@ -11,6 +11,7 @@ import type { WriteQueue } from './write-queue.ts'
  * first, because any sign of the failure may end the process. `raft` must receive no further input.
  */
 export async function rejectLostLog(parts: {
+  readonly error: LostLogError
   readonly raft: Raft
   readonly rejection: RejectionRecord
   readonly writes: WriteQueue
@@ -18,7 +19,7 @@ export async function rejectLostLog(parts: {
   readonly options: NodeOptions
   readonly signal: AbortSignal
 }): Promise<never> {
-  const { raft, rejection, writes, environment, options, signal } = parts
+  const { error, raft, rejection, writes, environment, options, signal } = parts
   const { hardState } = raft
   const batch = raft.finalWrite()
   const stored = new Promise<string>((resolve) =>
@@ -29,5 +30,5 @@ export async function rejectLostLog(parts: {
     stored,
     timeout.then(() => rejection.describeUnstored('lost-log', 'the write has timed out')),
   ])
-  throw new LostLogError(advice)
+  throw new LostLogError({ evidence: error.message, advice })
 }

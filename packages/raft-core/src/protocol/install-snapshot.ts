@@ -4,6 +4,7 @@ import { sendAppendReply } from './append-entries.ts'
 import { isActive } from './check-quorum.ts'
 import { isForeign, learnClusterId, ownCluster } from './cluster-id.ts'
 import { commitUpTo } from './commit.ts'
+import { expectationOf } from './founding.ts'
 import { bindToSnapshot, hasOtherInitialVoters, ownInitialVoters } from './initial-voters.ts'
 import { resetLog } from './log-changes.ts'
 import { becomeProbe, becomeSnapshot, type Progress } from './progress.ts'
@@ -43,6 +44,7 @@ export function announceSnapshot(
     meta,
     ...ownCluster(raft),
     ...ownInitialVoters(raft),
+    ...expectationOf(raft, peer),
   }
 }
 

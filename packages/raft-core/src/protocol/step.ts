@@ -9,6 +9,7 @@ import { checkInitialMember } from './bootstrap.ts'
 import { answerProbe, isForeign, learnClusterId, rejectForeign } from './cluster-id.ts'
 import { adoptCommitIndex } from './commit.ts'
 import { ignore } from './effects.ts'
+import { checkHasData, checkSoleFounder } from './founding.ts'
 import { isApplyStalled } from './health.ts'
 import { handleHeartbeat, handleHeartbeatReply } from './heartbeat.ts'
 import { bindToLeader, hasOtherInitialVoters, rejectOtherInitialVoters } from './initial-voters.ts'
@@ -47,7 +48,10 @@ export function step(raft: RaftState, message: ProtocolMessage): void {
   })
   if (message.to !== raft.id) return ignore(raft, message, 'addressed to another node')
   if (hasOtherInitialVoters(raft, message)) return rejectOtherInitialVoters(raft, message)
-  if (isForeign(raft, message)) return rejectForeign(raft, message)
+  if (isForeign(raft, message)) {
+    checkSoleFounder(raft, message)
+    return rejectForeign(raft, message)
+  }
   if (isRemoved(raft, message)) return rejectRemoved(raft, message)
   if (raft.foreignNodes.size > 0) raft.foreignNodes.delete(message.from)
   if (checkInitialMember(raft, message)) campaignEarly(raft, message.from)
@@ -165,6 +169,7 @@ function follow(raft: RaftState, message: ProtocolMessage): boolean {
     ignore(raft, message, 'this node leads the term')
     return false
   }
+  checkHasData(raft, message)
   becomeFollower(raft, raft.term, message.from)
   learnClusterId(raft, message)
   bindToLeader(raft, message)

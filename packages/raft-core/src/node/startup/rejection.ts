@@ -9,6 +9,7 @@
 import { crc32 } from '../../codec/crc32.ts'
 import type { AppendBatch, Storage, Stored } from '../../contracts/storage.ts'
 import { LOST_LOG, RaftError } from '../../errors.ts'
+import { CLUSTER_ID_INDEX } from '../../protocol/cluster-id.ts'
 import type { HardState, NodeId } from '../../types.ts'
 import { INCOMPLETE_COPY } from './owner.ts'
 
@@ -55,6 +56,7 @@ interface Options {
   readonly storage: Pick<Storage, 'append'>
   readonly clearRejection?: string | undefined
   readonly rejectionAdvice?: RejectionAdvice | undefined
+  readonly trustsEmptyStorage?: boolean | undefined
 }
 
 /**
@@ -67,8 +69,11 @@ export class RejectionRecord {
   readonly #storage: Pick<Storage, 'append'>
   readonly #override: string | undefined
   readonly #advice: RejectionAdvice
+  readonly #trustsEmptyStorage: boolean
 
-  constructor({ id, storage, clearRejection, rejectionAdvice = NODE_ADVICE }: Options) {
+  constructor(options: Options) {
+    const { id, storage, clearRejection, rejectionAdvice = NODE_ADVICE } = options
+    this.#trustsEmptyStorage = options.trustsEmptyStorage ?? false
     this.#id = id
     this.#storage = storage
     this.#override = clearRejection
@@ -90,11 +95,13 @@ export class RejectionRecord {
   checkRecovery(stored: Stored): void {
     const { hardState, lastIndex, termRuns, compacted } = stored
     if (findRejection(stored) !== 'lost-log' || this.#isOverridden(hardState)) return
+    const exception = isEmpty(hardState)
+      ? 'This one has no data'
+      : `If none has a more recent log than term ${(termRuns.at(-1) ?? compacted).term} and index ` +
+        `${lastIndex}, ${ACCEPTS_LOSS}, pass ${this.#advice.override(this.#tokenOf(hardState))}`
     throw new RaftError(
       'RECOVERY_REFUSED',
-      `${LOST_LOG}. Nothing was changed. Recover another member. If none has a more recent log than term ` +
-        `${(termRuns.at(-1) ?? compacted).term} and index ${lastIndex}, ${ACCEPTS_LOSS}, ` +
-        `pass ${this.#advice.override(this.#tokenOf(hardState))}`,
+      `${LOST_LOG}. Nothing was changed. Recover another member. ${exception}`,
     )
   }
 
@@ -131,12 +138,13 @@ export class RejectionRecord {
 
   #describe(cause: RejectionCause, hardState: HardState): string {
     const advice = this.#advice
+    const nextStep = `The data is marked as rejected, so every start fails. ${advice[cause]}`
+    // An override would not help, because every leader rejects a voter without data (see founding.ts).
+    if (cause === 'lost-log' && isEmpty(hardState) && !this.#trustsEmptyStorage)
+      return `${nextStep}. An initial member that has never joined must be replaced too`
     const exception =
       cause === 'copy' ? advice.copyException : `If there is no other way, ${ACCEPTS_LOSS}`
-    return (
-      `The data is marked as rejected, so every start fails. ${advice[cause]}. ` +
-      `${exception}, pass ${advice.override(this.#tokenOf(hardState))}`
-    )
+    return `${nextStep}. ${exception}, pass ${advice.override(this.#tokenOf(hardState))}`
   }
 
   #isOverridden(hardState: HardState): boolean {
@@ -152,6 +160,11 @@ export class RejectionRecord {
     // The prefix keeps configuration files from reading the token as a number.
     return `r-${checksum.toString(16).padStart(8, '0')}`
   }
+}
+
+/** Whether a rejected storage has no committed entry from a leader. */
+function isEmpty({ commitIndex }: HardState): boolean {
+  return commitIndex % ALTERNATE < CLUSTER_ID_INDEX
 }
 
 /**

@@ -1,0 +1,96 @@
+import type { Message } from '../../messages.ts'
+import type { NodeOptions } from '../../options.ts'
+import { CLUSTER_ID_INDEX } from '../../protocol/cluster-id.ts'
+import type { Raft } from '../../protocol/raft.ts'
+import type { NodeId } from '../../types.ts'
+import type { Warn } from '../../warnings.ts'
+
+/** How long a node waits for the same initial members before it warns, in election timeouts. */
+const WARNING_TIMEOUTS = 5
+/** An initial member without a leader sends a message within this many election timeouts. */
+const SILENCE_TIMEOUTS = 3
+
+/** Explains why a node waits for its cluster to form, in warnings and errors (see founding.ts). */
+export class FoundingWarnings {
+  readonly #raft: Raft
+  readonly #options: Pick<NodeOptions, 'electionTicks'>
+  readonly #warn: Warn
+  /** The tick of each voter's latest message. */
+  readonly #heardAt = new Map<NodeId, number>()
+  #ticks = 0
+  #waiting: { readonly missing: string; ticks: number } | null = null
+  #hasReportedLoss = false
+
+  constructor(raft: Raft, options: Pick<NodeOptions, 'electionTicks'>, warn: Warn) {
+    this.#raft = raft
+    this.#options = options
+    this.#warn = warn
+  }
+
+  /** Why requests cannot succeed, or null if this node does not wait for other initial members. */
+  get reason(): string | null {
+    if (this.#waiting === null) return null
+    const { missing } = this.#waiting
+    const whom = missing === '' ? '' : `, and node ${this.#raft.id} waits for ${missing}`
+    return `a new cluster needs all its initial members once${whom}`
+  }
+
+  /** Call this after the protocol of a founding node has handled the message. */
+  noteMessage(message: Message): void {
+    const { id, lastIndex, membership } = this.#raft
+    if (membership.voters.includes(message.from)) this.#heardAt.set(message.from, this.#ticks)
+    // A member that has joined with `contacts` knows no voters, so only a candidate reveals its loss.
+    const isCandidate = message.type === 'pre-vote' || message.type === 'request-vote'
+    if (this.#hasReportedLoss || lastIndex > 0 || !isCandidate || !message.clusterId) return
+    this.#hasReportedLoss = true
+    this.#warn(
+      `node ${id} does not vote, because it has no data, although ${JSON.stringify(message.from)} ` +
+        `lists it as a voter. ${adviseOnLoss(id)}`,
+      'BOOTSTRAP_BLOCKED',
+    )
+  }
+
+  tick(): void {
+    const raft = this.#raft
+    const isWaiting =
+      raft.isFounding && raft.bootstrapBlockers === null && raft.membership.voters.includes(raft.id)
+    if (!isWaiting) {
+      this.#waiting = null
+      return
+    }
+    this.#ticks += 1
+    const missing = this.#listMissing()
+    if (this.#waiting?.missing !== missing) this.#waiting = { missing, ticks: 0 }
+    if (++this.#waiting.ticks === WARNING_TIMEOUTS * this.#options.electionTicks)
+      this.#warn(`${this.reason}. ${this.#advise()}`, 'BOOTSTRAP_BLOCKED')
+  }
+
+  #listMissing(): string {
+    const { id, role, leader, membership, peers } = this.#raft
+    const since = this.#ticks - SILENCE_TIMEOUTS * this.#options.electionTicks
+    const isPresent = (voter: NodeId): boolean =>
+      role === 'leader'
+        ? peers.some((peer) => peer.id === voter && peer.matchIndex >= CLUSTER_ID_INDEX)
+        : (this.#heardAt.get(voter) ?? -Infinity) > since
+    const missing = membership.voters.filter((voter) => voter !== id && !isPresent(voter))
+    // A follower hears only from its leader.
+    return missing.join(role === 'follower' && leader !== null ? ' or ' : ' and ')
+  }
+
+  #advise(): string {
+    const { id, lastIndex } = this.#raft
+    const start = 'Start every initial member, and check that they can all reach each other'
+    return lastIndex < CLUSTER_ID_INDEX
+      ? `${start}. If ${id} has joined the cluster before, its data is lost: check its location, or ` +
+          'replace it. Otherwise, you can still correct the membership option, and restart all members'
+      : `${start}. The list cannot change now, so start a lost member with its id and empty storage`
+  }
+}
+
+/** The next step for a node without data that its cluster may count as a voter. */
+export function adviseOnLoss(id: NodeId): string {
+  return (
+    `If ${id} is a member, its data is lost: check its location, or call replaceMember on the leader. ` +
+    'If too few members have data to elect a leader, call recoverCluster on one of them'
+  )
+}
