@@ -81,7 +81,7 @@ test.runIf(hasChromium)(
       [['Propose'], 3, 'S1 committed up to 3'],
       [['Crash', 'Restart'], 0, 'S2 restarted'],
       [['Partition', /^S3,/, 'Switch side'], 0, 'S2 S3 | S1 S4 S5'],
-      [['Heal', 'Add member'], 0, 'S1 uses the membership S1 S2 S3 S4 S5 S6'],
+      [['Heal', 'Add learner'], 0, 'S1 uses the membership S1 S2 S3 S4 S5, learners: S6'],
       [['Remove'], 0, 'S1 refused the change'],
     ] as const) {
       await press(page, ...names)
@@ -89,8 +89,11 @@ test.runIf(hasChromium)(
       expect(await textOf(page, 'Rules')).toContain(fact)
     }
     await step(page, 15)
+    await press(page, /^S6,.*learner/, 'Promote')
+    expect(await textOf(page, 'Rules')).toContain('S1 uses the membership S1 S2 S3 S4 S5 S6')
+    await step(page, 5)
     await page.getByLabel('Speed').selectOption('16')
-    await press(page, 'Remove')
+    await press(page, /^S3,/, 'Remove')
     await page.keyboard.press('Space')
     await button(page, /^S3,.*removed/).waitFor()
     await press(page, 'Pause')

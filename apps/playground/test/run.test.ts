@@ -3,6 +3,7 @@ import { runScenario } from '@coracle/simulator'
 import { createRandom } from '@coracle/simulator/world'
 import { scaled } from '@coracle/tooling-vitest/long'
 import { describe, expect, test } from 'vitest'
+import { explainBlockedStart } from '../src/explain/first-start.ts'
 import { notesOf } from '../src/explain/notes.ts'
 import { RULES } from '../src/explain/rules.ts'
 import { addressOf, placeOf } from '../src/run/address.ts'
@@ -89,6 +90,14 @@ test('attributes the step-down of an isolated leader to CheckQuorum', () => {
   expect(rulesAt(timeline, at)).toContain(RULES.checkQuorum)
 })
 
+test('explains that the first election waits for a stopped node, until it restarts', () => {
+  const timeline = open('#moves=crash S3,advance*60,restart S3,advance*60,crash S3')
+  expect(moves.leaderOf(timeline.frame(61))).toBeUndefined()
+  expect(explainBlockedStart(timeline.frame(61))).toContain('restart S3')
+  expect(moves.leaderOf(timeline.frame(timeline.end))).toBeDefined()
+  expect(explainBlockedStart(timeline.frame(timeline.end))).toBeNull()
+})
+
 test.each(scaled([FREE_PLAY], files))(
   'restores random user actions in the tour "$title" from the URL',
   ({ name }) => {
@@ -104,7 +113,8 @@ test.each(scaled([FREE_PLAY], files))(
         moves.campaign(node),
         moves.changeSides(node, frame),
         moves.removeMember(node, frame),
-        moves.addMember(frame),
+        moves.addLearner(frame),
+        moves.promote(node, frame),
         moves.heal(frame),
         ...frame.inFlight.slice(0, 1).map(moves.drop),
       ].filter((move) => move !== null)

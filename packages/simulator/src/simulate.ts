@@ -245,6 +245,8 @@ function covering(coverage: Coverage): Observer {
       const of = 'message' in event ? ` ${event.message}` : ''
       const as = event.type === 'role-changed' ? ` ${event.role}` : ''
       coverage.add(`event: ${type}${of}${as}`)
+      if (event.type === 'membership-changed' && event.membership.outgoing.length > 0)
+        coverage.add('event: joint consensus')
     },
     answered({ kind }, ending) {
       coverage.add(`ending: ${kind} ${ending.type === 'failed' ? ending.code : ending.type}`)

@@ -31,6 +31,7 @@ const REFUSED_BY: Readonly<Record<string, Rule>> = {
   'the term is over': RULES.staleCandidate,
   'the leader is alive': RULES.noPreVote,
   'a better candidate campaigns': RULES.rank,
+  'a cluster already exists': RULES.founding,
 }
 
 /** Replaces the terse reasons in trace events. */
@@ -148,7 +149,7 @@ function factOfMessage(message: Message, receiver: NodeView | undefined): Fact |
   if (type === 'timeout-now') return [RULES.transfer, `${from} is transferring leadership to ${to}`]
   if (type === 'pre-vote-reply' || type === 'request-vote-reply')
     return [
-      type === 'pre-vote-reply' ? RULES.preVote : RULES.majority,
+      ruleOfCounting(type, receiver),
       `${to} learned that ${from} ${message.granted ? 'granted' : 'rejected'} its request`,
     ]
   if (type === 'append-entries')
@@ -168,6 +169,11 @@ function factOfMessage(message: Message, receiver: NodeView | undefined): Fact |
       `${stored}, but that entry is from term ${entry.term} and the current term is ${receiver.term}, so ${stays}`,
     ]
   return isJoint(receiver) ? [RULES.joint, `${stored}, but ${stays}`] : [RULES.acknowledge, stored]
+}
+
+function ruleOfCounting(reply: Message['type'], candidate: NodeView | undefined): Rule {
+  if (candidate?.needsAllVoters) return RULES.founding
+  return reply === 'pre-vote-reply' ? RULES.preVote : RULES.majority
 }
 
 function ruleOf(
@@ -201,7 +207,7 @@ function ruleOfRole(
   node: NodeView | undefined,
   before: NodeView | undefined,
 ): Rule | null {
-  if (role === 'leader') return RULES.majority
+  if (role === 'leader') return node?.needsAllVoters ? RULES.founding : RULES.majority
   // Candidate transitions are covered by the `election-started` event.
   if (role !== 'follower') return null
   if (term !== before?.term) return RULES.term

@@ -40,6 +40,11 @@ export const RULES = {
     'A candidate whose log is behind gets no vote',
   ),
   majority: rule('§5.2', 'protocol/request-vote.ts', 'A majority decides an election'),
+  founding: rule(
+    'extension',
+    'protocol/founding.ts',
+    'A new cluster needs all initial members, so that an empty disk later proves data loss',
+  ),
   noPreVote: rule(
     'thesis 9.6',
     'protocol/request-vote.ts',

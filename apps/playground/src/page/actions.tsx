@@ -1,9 +1,10 @@
 import {
-  addMember,
+  addLearner,
   campaign,
   changeSides,
   crashOrRestart,
   heal,
+  promote,
   propose,
   removeMember,
 } from '../run/moves.ts'
@@ -21,7 +22,11 @@ export function Actions() {
         <span class="badge accent">{node.id}</span>
         <Action label="Propose" move={propose(node, timeline.frames.slice(0, at + 1))} />
         <Action label={node.role === 'down' ? 'Restart' : 'Crash'} move={crashOrRestart(node)} />
-        <Action label="Campaign" move={campaign(node)} />
+        {node.membership.learners.includes(node.id) ? (
+          <Action label="Promote" hint={NEEDS_LEADER} move={promote(node, frame.value)} />
+        ) : (
+          <Action label="Campaign" move={campaign(node)} />
+        )}
         <Action
           label={node.cutFrom.length > 0 ? 'Switch side' : 'Partition'}
           move={changeSides(node, frame.value)}
@@ -30,7 +35,7 @@ export function Actions() {
       </div>
       <div class="row">
         <Action label="Heal" move={heal(frame.value)} />
-        <Action label="Add member" hint={NEEDS_LEADER} move={addMember(frame.value)} />
+        <Action label="Add learner" hint={NEEDS_LEADER} move={addLearner(frame.value)} />
       </div>
     </footer>
   )

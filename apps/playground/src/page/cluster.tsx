@@ -1,4 +1,5 @@
 import type { NodeView } from '@coracle/simulator/scenario'
+import { explainBlockedStart } from '../explain/first-start.ts'
 import { colourOf } from '../explain/labels.ts'
 import { isRunning } from '../run/moves.ts'
 import { Messages } from './messages.tsx'
@@ -6,13 +7,16 @@ import { frame, selected, selectedId } from './player.ts'
 import { pressable } from './pressable.ts'
 import { pixels, seatOf, VIEW_BOX } from './ring.ts'
 
+const HELP =
+  'The ring around a node is its election timer. Click a node to select it, or a message to drop it.'
+
 export function Cluster() {
   const { nodes } = frame.value
+  const blocked = explainBlockedStart(frame.value)
   return (
     <>
-      <p class="muted">
-        The ring around a node is its election timer. Click a node to select it, or a message to
-        drop it.
+      <p class={blocked === null ? 'muted' : 'fault'} role="status">
+        {blocked ?? HELP}
       </p>
       <svg viewBox={VIEW_BOX}>
         {nodes.flatMap((node, at) =>
@@ -69,8 +73,10 @@ function Node({ node }: { node: NodeView }) {
   )
 }
 
-function captionOf({ role, votes, log }: NodeView): string {
+function captionOf({ id, role, votes, log, membership }: NodeView): string {
   if (role === 'candidate' || role === 'pre-candidate')
     return `${role}, ${votes.length} ${votes.length === 1 ? 'vote' : 'votes'}`
-  return role === 'follower' && log.length === 0 ? 'waiting to join' : role
+  if (role !== 'follower') return role
+  if (log.length === 0) return 'waiting to join'
+  return membership.learners.includes(id) ? 'learner' : role
 }

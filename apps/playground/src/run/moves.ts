@@ -13,7 +13,7 @@ const COMMANDS = [
   'advance|heal',
   `(crash|restart|campaign|stranger) ${ID}`,
   `(propose|forward) ${ID} x=\\d{1,4}`,
-  `change ${ID} (add-voter|remove) ${ID}`,
+  `change ${ID} (add-learner|promote-learner|remove) ${ID}`,
   `partition( ${ID})+ \\|( ${ID})+`,
   `drop ${ID} ${ID} [a-z-]+`,
 ]
@@ -73,13 +73,13 @@ function partition(side: readonly NodeId[], all: readonly NodeId[]): string {
 }
 
 /**
- * Returns the commands that add a member. Uses a node that is already waiting to join, or else
+ * Returns the commands that add a learner. Uses a node that is already waiting to join, or else
  * starts a new node that can reach the leader.
  */
-export function addMember(frame: Frame): string | null {
+export function addLearner(frame: Frame): string | null {
   const leader = leaderOf(frame)
   if (leader === undefined) return null
-  const add = (id: NodeId): string => `change ${leader.id} add-voter ${id}`
+  const add = (id: NodeId): string => `change ${leader.id} add-learner ${id}`
   const ids = frame.nodes.map(({ id }) => id)
   const known = new Set(
     [...leader.membership.peers, ...leader.membership.removed].map(({ id }) => id),
@@ -92,7 +92,15 @@ export function addMember(frame: Frame): string | null {
   return [`stranger ${id}`, ...cuts, add(id)].join('\n')
 }
 
+export function promote({ id }: NodeView, frame: Frame): string | null {
+  const leader = leaderOf(frame)
+  return leader?.membership.learners.includes(id)
+    ? `change ${leader.id} promote-learner ${id}`
+    : null
+}
+
 export function removeMember({ id }: NodeView, frame: Frame): string | null {
   const leader = leaderOf(frame)
-  return leader?.membership.voters.includes(id) ? `change ${leader.id} remove ${id}` : null
+  const isMember = leader?.membership.peers.some((peer) => peer.id === id)
+  return leader && isMember ? `change ${leader.id} remove ${id}` : null
 }

@@ -10,9 +10,14 @@ interface PlannedChange {
   readonly changes: readonly MembershipChange[]
   /** The new nodes added by this change. */
   readonly newcomers: readonly NodeId[]
+  /** A second change, which promotes the new nodes once they have caught up. */
+  readonly promotion?: readonly MembershipChange[]
   /** The member to remove once the new node has caught up. */
   readonly replaced?: NodeId
 }
+
+/** How often a promotion is requested before it is abandoned. The attempts are a tick apart. */
+const PROMOTION_ATTEMPTS = 20
 
 /**
  * Requests membership changes: adds, promotes, demotes, removes and replaces members, one or several at
@@ -44,12 +49,37 @@ export class MembershipChanger {
     const asked = id ?? random.pick(cluster.ids)
     const status = cluster.statusOf(asked)
     if (status === null) return
-    const { membership, membershipIndex } = status
-    const planned = this.#draw(membership)
+    const planned = this.#draw(status.membership)
     if (planned === null) return
-    cluster.injected(planned.fault)
-    if (planned.replaced !== undefined)
-      return this.#replaceBy(asked, planned.replaced, planned.newcomers)
+    const { fault, newcomers, replaced, promotion } = planned
+    if (promotion === undefined) cluster.injected(fault)
+    if (replaced !== undefined) return this.#replaceBy(asked, replaced, newcomers)
+    const mayHaveJoined = await this.#request(asked, planned)
+    if (promotion !== undefined && mayHaveJoined) await this.#promote(fault, promotion)
+  }
+
+  /** Counts the fault only once a leader accepts the change, so that coverage shows real promotions. */
+  async #promote(fault: Fault, changes: readonly MembershipChange[]): Promise<void> {
+    const cluster = this.#cluster
+    for (let left = PROMOTION_ATTEMPTS; left > 0; left--) {
+      await cluster.clock.sleep(this.#plan.options.tickMs)
+      if (this.#isOver) return
+      const [leader] = this.#random.shuffle(cluster.leaders)
+      if (leader !== undefined && (await this.#request(leader, { changes, newcomers: [] })))
+        return cluster.injected(fault)
+    }
+  }
+
+  /** Resolves with whether the change may have taken effect. */
+  async #request(
+    asked: NodeId,
+    planned: Pick<PlannedChange, 'changes' | 'newcomers'>,
+  ): Promise<boolean> {
+    const random = this.#random
+    const cluster = this.#cluster
+    const status = cluster.statusOf(asked)
+    if (status === null) return false
+    const { membership, membershipIndex } = status
     cluster.trace(`${asked} receives a membership change: ${JSON.stringify(planned.changes)}`)
     if (random.chance(0.5)) for (const newcomer of planned.newcomers) cluster.start(newcomer)
     const expected = this.#drawExpected(membershipIndex)
@@ -61,11 +91,14 @@ export class MembershipChanger {
       () => ({ index: 0, term: 0 }),
       { newcomers: planned.newcomers, expectedIndex: expected.expectedIndex ?? null },
     )
-    if (this.#isOver) return
-    if (answer === null || didNotHappen(answer.ending))
+    if (this.#isOver) return false
+    if (answer === null || didNotHappen(answer.ending)) {
       for (const newcomer of planned.newcomers) cluster.retire(newcomer)
-    else for (const newcomer of planned.newcomers) cluster.start(newcomer)
-    if (answer?.ending.type === 'done') this.#retireRemoved(membership, answer.answer)
+      return false
+    }
+    for (const newcomer of planned.newcomers) cluster.start(newcomer)
+    if (answer.ending.type === 'done') this.#retireRemoved(membership, answer.answer)
+    return true
   }
 
   /**
@@ -119,9 +152,9 @@ export class MembershipChanger {
     switch (random.whole(1, 10)) {
       case 1:
       case 2:
-        return this.#add('learner added', 'add-learner')
+        return this.#addLearner()
       case 3:
-        return this.#add('voter added', 'add-voter')
+        return this.#addVoter()
       case 4:
       case 5:
         return learners.length === 0
@@ -150,10 +183,15 @@ export class MembershipChanger {
     return this.#cluster.ids.length < this.#plan.mostNodes ? this.#cluster.add() : null
   }
 
-  #add(fault: Fault, type: 'add-learner' | 'add-voter'): PlannedChange | null {
+  #addLearner(): PlannedChange | null {
+    const id = this.#newcomer()
+    return id === null ? null : joining('learner added', [id])
+  }
+
+  #addVoter(): PlannedChange | null {
     const id = this.#newcomer()
     if (id === null) return null
-    return { fault, changes: [{ type, peer: peerOf(id) }], newcomers: [id] }
+    return { ...joining('voter added', [id]), promotion: [{ type: 'promote-learner', id }] }
   }
 
   #replace(old: NodeId): PlannedChange | null {
@@ -163,11 +201,11 @@ export class MembershipChanger {
       const fault = 'member replaced when the other has caught up'
       return { fault, changes: [], newcomers: [id], replaced: old }
     }
-    const changes: readonly MembershipChange[] = [
-      { type: 'add-voter', peer: peerOf(id) },
+    const promotion: readonly MembershipChange[] = [
+      { type: 'promote-learner', id },
       { type: 'remove', id: old },
     ]
-    return { fault: 'member replaced', changes, newcomers: [id] }
+    return { ...joining('member replaced', [id]), promotion }
   }
 
   /** Changes the role of several members, and may add new ones. */
@@ -176,16 +214,18 @@ export class MembershipChanger {
     const newcomers = [this.#newcomer(), random.chance(0.5) ? this.#newcomer() : null].flatMap(
       (id) => id ?? [],
     )
-    const changes: MembershipChange[] = newcomers.map((id) => ({
-      type: random.chance(0.7) ? 'add-voter' : 'add-learner',
-      peer: peerOf(id),
-    }))
+    const changes: MembershipChange[] = newcomers
+      .filter(() => random.chance(0.7))
+      .map((id) => ({ type: 'promote-learner', id }))
+    const promotesNewcomers = changes.length > 0
     for (const id of voters.slice(1))
       if (random.chance(0.4))
         changes.push({ type: random.chance(0.5) ? 'remove' : 'demote-voter', id })
     for (const id of learners) if (random.chance(0.4)) changes.push({ type: 'promote-learner', id })
-    if (changes.length === 0) return null
-    return { fault: 'several members changed at once', changes, newcomers }
+    const first = joining('several members changed at once', newcomers)
+    if (promotesNewcomers) return { ...first, promotion: changes }
+    changes.push(...first.changes)
+    return changes.length === 0 ? null : { ...first, changes }
   }
 
   #invalidChange({ voters, learners }: Membership): MembershipChange {
@@ -196,6 +236,11 @@ export class MembershipChanger {
       { type: 'demote-voter', id: random.pick(learners.length > 0 ? learners : ['unknown']) },
     ])
   }
+}
+
+function joining(fault: Fault, newcomers: readonly NodeId[]): PlannedChange {
+  const changes = newcomers.map((id) => ({ type: 'add-learner', peer: peerOf(id) }) as const)
+  return { fault, changes, newcomers }
 }
 
 function peerOf(id: NodeId): { readonly id: NodeId; readonly address: string } {

@@ -21,6 +21,8 @@ export interface NodeView {
   /** The entries on the disk. */
   readonly log: readonly Entry[]
   readonly commitIndex: LogIndex
+  /** True until the node knows that the cluster has formed. It then needs only a majority. */
+  readonly needsAllVoters: boolean
   readonly membership: Membership
   /** The applied commands, in order. */
   readonly applied: readonly string[]
@@ -42,6 +44,7 @@ export function viewOf(node: ScenarioNode, cluster: ScenarioCluster): NodeView {
     electionTimeout,
     log: node.disk.log,
     commitIndex,
+    needsAllVoters: raft.isFounding,
     membership: raft.membership,
     applied: [...node.state],
     cutFrom: [...cluster.nodes.keys()].filter((to) => cluster.isCut(id, to)),
