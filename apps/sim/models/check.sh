@@ -20,7 +20,7 @@ for model in "$models"/*.pml; do
   search "$model" && grep -q 'errors: 0' report || fail "$name"
   if grep -qE 'too small|not completed|out of memory' report; then fail "$name: states are left"; fi
   echo "$name holds in $(awk '/states, stored/ { print $1 }' report) states"
-  for rule in $(grep -o 'WITHOUT_[A-Z_]*' "$model"); do
+  for rule in $(grep -o 'WITHOUT_[A-Z_]*' "$model" | sort -u); do
     search "$model" "-D$rule" && grep -q 'assertion violated' report || fail "$name holds $rule"
     echo "$name is violated $rule"
   done
