@@ -13,6 +13,7 @@ test(
       'different lists',
       'backups',
       'overload',
+      'wipes',
     ])
     for (let seed = 1; left.size > 0; seed++) {
       const { violation, plan } = await simulateCore({ seed, traceLines: 0 })

@@ -66,6 +66,13 @@ export class Deployment {
     await this.invariants.underLoad(() => faults.during(() => world.sleepTimeouts(timeouts), 1))
   }
 
+  /** Adds a running host as a voter, through whichever host leads. */
+  async addMember({ id, peer }: Host): Promise<void> {
+    await this.world.eventually(`${id} was added`, () =>
+      succeeds(this.hosts.find(leads)?.kv?.node.addMember(peer)),
+    )
+  }
+
   async retry(what: string, request: () => Promise<unknown>): Promise<void> {
     await this.world.eventually(what, () => succeeds(request()))
   }
@@ -75,6 +82,10 @@ export class Deployment {
       host.warnings.some((warning) => pattern.test(warning)),
     )
   }
+}
+
+export function leads({ kv }: Host): boolean {
+  return kv?.node.status().role === 'leader'
 }
 
 export function listOf(hosts: readonly Host[]): Membership {

@@ -8,6 +8,7 @@ import {
 } from '@coracle/kv-state-machine'
 import { describeEvent, type NodeId, type Peer } from '@coracle/raft-core'
 import { rejectionOf } from '@coracle/raft-core/internal'
+import { memoryStorage } from '@coracle/storage-memory'
 import { SimulatedHost } from '../harness/host.ts'
 import type { Process } from '../harness/process.ts'
 import { succeeds } from '../harness/requests.ts'
@@ -22,6 +23,8 @@ export type Configuration = Partial<
   readonly storesOwner?: boolean
   /** Whether to use the in-memory state machine. Default: false. */
   readonly isInMemory?: boolean
+  /** Whether each start gets a new memory storage instead of the disk. Default: false. */
+  readonly hasMemoryStorage?: boolean
   /** Called at each start, before the state machine applies any command. */
   readonly onCreate?: (stateMachine: KvStateMachine) => void
   readonly onStart?: (process: Process, kv: RunningKvStore, stateMachine: KvStateMachine) => void
@@ -111,7 +114,14 @@ export class Host extends SimulatedHost<RunningKvStore, World> {
 
   async #startStore(
     process: Process,
-    { storesOwner, isInMemory, onCreate, onStart, ...configuration }: Configuration,
+    {
+      storesOwner,
+      isInMemory,
+      hasMemoryStorage,
+      onCreate,
+      onStart,
+      ...configuration
+    }: Configuration,
   ): Promise<RunningKvStore> {
     const { world } = this
     const stateMachine =
@@ -122,7 +132,7 @@ export class Host extends SimulatedHost<RunningKvStore, World> {
     const kv = await startKvStore({
       ...configuration,
       id: this.id,
-      storage: this.openStorage(storesOwner),
+      storage: hasMemoryStorage ? memoryStorage() : this.openStorage(storesOwner),
       transport: process.transport(this.id),
       stateMachine,
       environment: process.environment,
