@@ -32,8 +32,10 @@ function listOf<Value>(
   sample: readonly Value[],
   encode: (value: Value) => Uint8Array,
   decode: (bytes: Uint8Array) => Value | null,
+  changedAfter = '',
 ) {
   return format({
+    changedAfter,
     sample,
     write: (values) => values.map((value) => encode(value)),
     read: (encoded) => encoded.map((bytes) => decode(bytes)),
@@ -61,8 +63,11 @@ async function stateAfterStart(disk: Disk, options: { readonly stateMachine?: Li
 }
 
 testReleasedFormats(import.meta.url, {
-  messages: listOf(sampleMessages(), codec.encodeMessage, (bytes) =>
-    codec.decodeMessage(bytes, ENDS),
+  messages: listOf(
+    sampleMessages(),
+    codec.encodeMessage,
+    (bytes) => codec.decodeMessage(bytes, ENDS),
+    '1.0.0',
   ),
   entries: listOf(
     (['command', 'no-op', 'membership'] as const).map((type) => ({
@@ -165,6 +170,7 @@ testReleasedFormats(import.meta.url, {
     read: (bytes) => readTrailer(decodePackets(bytes)),
   }),
   'packet envelopes': format({
+    changedAfter: '1.0.0',
     sample: { type: 'install-snapshot', ...ENDS, term: 4, meta: META, incremental: true } as const,
     write: (offer) =>
       [

@@ -81,7 +81,7 @@ test('addMember fails while a membership change for the same node is pending', a
   await using world = await startWorld()
   const { node } = world.at('a')
   world.isolate('a')
-  watchOutcome(node.changeMembership([{ type: 'add-voter', peer: d }]))
+  watchOutcome(node.changeMembership([{ type: 'add-learner', peer: d }]))
   await world.settle()
   await expect(node.addMember(d)).rejects.toMatchObject({ code: 'MEMBERSHIP_CHANGE_PENDING' })
 })

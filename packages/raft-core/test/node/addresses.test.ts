@@ -10,7 +10,7 @@ describe('addresses learned from messages', () => {
     world.isolate('c')
     await world.start('d', { contacts: [peer('a')] })
     const { node } = world.at('a')
-    const changed = node.changeMembership([{ type: 'add-voter', peer: peer('d') }])
+    const changed = node.addMember(peer('d'))
     await world.tick(3)
     await changed
     await world.elect('d')

@@ -4,6 +4,8 @@ import { appendEntries, commands, heartbeat, text, voters } from '../support/mes
 import { watchOutcome, World } from '../support/world.ts'
 
 const three = { membership: voters('a', 'b', 'c') }
+/** Lets a majority bootstrap, as in the server. */
+const trusting = { trustsEmptyStorage: true }
 const peer = (id: string) => ({ id, address: `at-${id}` })
 const roles = (world: World, ...ids: string[]) => ids.map((id) => world.at(id).node.status().role)
 
@@ -42,10 +44,10 @@ describe('new nodes whose list includes a member of an existing cluster', () => 
 
   test('do not bootstrap after that member stops, even if they restart', async () => {
     await using world = await grownList()
-    await startNewNodes(world)
+    await startNewNodes(world, trusting)
     world.isolate('a')
     await world.tick(50)
-    for (const id of ['b', 'c']) await world.restart(id, three)
+    for (const id of ['b', 'c']) await world.restart(id, { ...three, ...trusting })
     await world.tick(50)
     expect(roles(world, 'b', 'c')).toEqual(['follower', 'follower'])
     expect(world.at('b').warnings).toEqual([expect.stringContaining('does not bootstrap')])
@@ -55,9 +57,9 @@ describe('new nodes whose list includes a member of an existing cluster', () => 
     'do not elect a node that missed the member (preVote: %s)',
     async (preVote) => {
       await using world = await grownList()
-      await world.start('b', three)
+      await world.start('b', { ...three, ...trusting })
       world.isolate('a')
-      await world.start('c', { ...three, preVote })
+      await world.start('c', { ...three, ...trusting, preVote })
       await world.tick(60)
       expect(roles(world, 'b', 'c')).not.toContain('leader')
     },
@@ -66,7 +68,7 @@ describe('new nodes whose list includes a member of an existing cluster', () => 
   test('probe again if a probe is lost', async () => {
     await using world = await grownList()
     world.isolate('a')
-    await startNewNodes(world)
+    await startNewNodes(world, trusting)
     await world.tick(5)
     world.heal()
     await world.tick(1)
@@ -78,7 +80,7 @@ describe('new nodes whose list includes a member of an existing cluster', () => 
   test('wait for a connected member that is slow to reply, but not indefinitely', async () => {
     await using world = await grownList()
     world.isolate('a')
-    await startNewNodes(world)
+    await startNewNodes(world, trusting)
     for (const id of ['b', 'c']) world.receiver(id).onUp?.('a')
     await world.tick(39)
     expect(roles(world, 'b', 'c')).toEqual(['follower', 'follower'])
@@ -90,7 +92,7 @@ describe('new nodes whose list includes a member of an existing cluster', () => 
     await using world = await grownList()
     world.isolate('a')
     world.transportTraits = { reportsPeerStatus: true }
-    await startNewNodes(world)
+    await startNewNodes(world, trusting)
     await world.tick(19)
     expect(roles(world, 'b', 'c')).toEqual(['follower', 'follower'])
     for (const id of ['b', 'c']) world.receiver(id).onDown?.('a')
@@ -99,7 +101,7 @@ describe('new nodes whose list includes a member of an existing cluster', () => 
   })
 
   test('warn if a majority that missed the member bootstraps', async () => {
-    const five = { membership: voters('a', 'b', 'c', 'd', 'e') }
+    const five = { membership: voters('a', 'b', 'c', 'd', 'e'), ...trusting }
     await using world = await grownList()
     await world.start('b', five)
     await world.tick(1)
@@ -171,8 +173,8 @@ test('an erased majority does not bootstrap next to a surviving member', async (
   watchOutcome(world.at('a').node.propose(text('acknowledged')))
   await world.tick(2)
   for (const id of ['b', 'c']) await world.at(id).node.close()
-  await world.restart('a')
-  await startNewNodes(world)
+  await world.restart('a', trusting)
+  await startNewNodes(world, trusting)
   await world.tick(50, ['b', 'c'])
   await world.tick(30)
   expect(world.at('b').machine.state).toEqual(['acknowledged'])
@@ -198,7 +200,7 @@ describe('a node with data, contacted by a cluster that bootstrapped without it'
   test('keeps its data and its leadership, and both sides warn', async () => {
     await using world = await grownList()
     world.isolate('a')
-    await startNewNodes(world)
+    await startNewNodes(world, trusting)
     await world.tick(40)
     world.heal()
     await world.tick(5)

@@ -15,10 +15,10 @@ import { TestStorage, watchOutcome, World } from '../support/world.ts'
 const alone = (id: string) => ({ membership: bootstrapMembership([{ id, address: `at-${id}` }]) })
 
 /** Starts separate single-node clusters whose logs have identical terms but different commands. */
-async function separateClusters(): Promise<World> {
+async function separateClusters(options = {}): Promise<World> {
   const world = new World()
   for (const id of ['a', 'b']) {
-    await world.start(id, alone(id))
+    await world.start(id, { ...alone(id), ...options })
     for (const word of ['first', 'second']) {
       watchOutcome(world.at(id).node.propose(text(`${word} of ${id}`)))
       await world.settle()
@@ -31,7 +31,7 @@ describe('cluster id isolation', () => {
   test.each(['add-voter', 'add-learner'] as const)(
     "adding a node from another cluster does not overwrite that node's data (%s)",
     async (type) => {
-      await using world = await separateClusters()
+      await using world = await separateClusters({ trustsEmptyStorage: type === 'add-voter' })
       const [a, b] = [world.at('a'), world.at('b')]
       const before = [...b.machine.state]
       watchOutcome(a.node.changeMembership([{ type, peer: { id: 'b', address: 'at-b' } }]))
@@ -61,7 +61,7 @@ describe('cluster id isolation', () => {
   })
 
   test('adding a node from another cluster fails with a descriptive error', async () => {
-    await using world = await separateClusters()
+    await using world = await separateClusters({ trustsEmptyStorage: true })
     const peer = { id: 'b', address: 'at-b' }
     const changed = watchOutcome(world.at('a').node.changeMembership([{ type: 'add-voter', peer }]))
     await world.tick(100)
@@ -74,7 +74,7 @@ describe('cluster id isolation', () => {
   test('a node from another cluster can join after its storage is wiped', async () => {
     await using world = await separateClusters()
     const peer = { id: 'b', address: 'at-b' }
-    const changed = watchOutcome(world.at('a').node.changeMembership([{ type: 'add-voter', peer }]))
+    const changed = watchOutcome(world.at('a').node.addMember(peer))
     await world.tick(3)
     await world.at('b').node[Symbol.asyncDispose]()
     await world.start('b', { contacts: [{ id: 'a', address: 'at-a' }] })
@@ -92,7 +92,7 @@ describe('cluster id isolation', () => {
     world.isolate('c')
     for (const id of ['a', 'b']) {
       await world.at(id).node[Symbol.asyncDispose]()
-      await world.start(id, { membership: voters('a', 'b', 'c') })
+      await world.start(id, { membership: voters('a', 'b', 'c'), trustsEmptyStorage: true })
     }
     await world.elect('a')
     world.heal()
@@ -114,7 +114,7 @@ describe('cluster id isolation', () => {
     }
     const peer = { id: 'd', address: 'at-d' }
     await world.start('d', { contacts: [{ id: 'a', address: 'at-a' }] })
-    watchOutcome(world.at('a').node.changeMembership([{ type: 'add-voter', peer }]))
+    watchOutcome(world.at('a').node.addMember(peer))
     await world.tick(20)
     const { cluster } = world.at('a').storage.disk.owner!
     expect(cluster).toBeGreaterThan(0)

@@ -7,6 +7,8 @@ import { watchOutcome, World } from '../support/world.ts'
 
 const three = { membership: voters('a', 'b', 'c') }
 const five = { membership: voters('a', 'b', 'c', 'd', 'e') }
+/** Lets a majority bootstrap, as in the server. */
+const trusting = { trustsEmptyStorage: true }
 const contacts = three.membership.peers
 
 /** Starts one node for each letter of a key. */
@@ -79,7 +81,7 @@ describe('a node that has no entry from a leader', () => {
   })
 
   test('adopts them from a snapshot if the first entry is compacted', async () => {
-    await using world = await start({ ab: { ...three, keepEntries: 0 } })
+    await using world = await start({ ab: { ...three, ...trusting, keepEntries: 0 } })
     await world.elect('a')
     await write(world, 'a', 'x')
     await Promise.all([world.at('a').node.snapshot(), world.settle()])
@@ -113,7 +115,10 @@ describe('a node that has no entry from a leader', () => {
 describe('a node that has acknowledged entries, but does not know that they are committed', () => {
   /** Elects b with the vote of c, and a with the votes of d and e, in the same term. */
   async function twoClusters(): Promise<World> {
-    const world = await start({ ade: { ...five, keepEntries: 0 }, bc: three })
+    const world = await start({
+      ade: { ...five, ...trusting, keepEntries: 0 },
+      bc: { ...three, ...trusting },
+    })
     const isSmall = (id: string) => id === 'b' || id === 'c'
     world.loses = (message) =>
       isSmall(message.from) !== isSmall(message.to) ||
@@ -129,9 +134,9 @@ describe('a node that has acknowledged entries, but does not know that they are 
   test.each(['log', 'snapshot'])("rejects the other leader's %s, and both warn", async (kind) => {
     await using world = await twoClusters()
     if (kind === 'snapshot') await Promise.all([world.at('a').node.snapshot(), world.settle()])
-    await world.restart('a')
+    await world.restart('a', trusting)
     await world.elect('a')
-    await world.restart('c')
+    await world.restart('c', trusting)
     const before = world.at('c').storage.disk.load()
     world.isolate('b')
     await world.tick(5)
@@ -204,12 +209,14 @@ describe('initial members that start with only contacts', () => {
     expect([disk.hardState.votedFor, disk.entries]).toEqual(['a', []])
     await world.restart('b', three)
     expect(disk.hardState).toEqual({ term, votedFor: 'a', commitIndex: 1 })
-    await world.tick(25)
+    await world.restart('a')
+    world.heal()
+    await world.tick(40)
     await write(world, 'c', 'x')
   })
 
   test('do not bootstrap after a restart if they have heard from a leader', async () => {
-    await using world = await start({ ac: three, b: { contacts } })
+    await using world = await start({ ac: { ...three, ...trusting }, b: { contacts } })
     world.loses = ({ type, to }) => to === 'b' && type === 'append-entries'
     await world.elect('a')
     await world.tick(3)

@@ -15,7 +15,6 @@ const MISTAKES = [
 const ADDITIONS: Record<string, (node: RunningNode, added: Peer) => Promise<unknown>> = {
   addMember: (node, added) => node.addMember(added),
   replaceMember: (node, replacement) => node.replaceMember({ old: 'b', replacement }),
-  'add-voter': (node, added) => node.changeMembership([{ type: 'add-voter', peer: added }]),
   'add-learner': (node, added) => node.changeMembership([{ type: 'add-learner', peer: added }]),
 }
 
@@ -23,7 +22,9 @@ describe.each(MISTAKES)('a member with %s', (_, mistaken, pattern) => {
   const warning = [expect.stringMatching(pattern)]
 
   test('causes a warning at each start, until it is removed', async () => {
-    await using world = await World.of(['a', 'b', 'c'], { membership: [...three, mistaken] })
+    // Otherwise, the cluster would wait for that member.
+    const options = { membership: [...three, mistaken], trustsEmptyStorage: true }
+    await using world = await World.of(['a', 'b', 'c'], options)
     expect(world.at('a').warnings).toEqual(warning)
     expect((await world.restart('b')).warnings).toEqual(warning)
 

@@ -6,8 +6,9 @@ import { watchOutcome, World } from '../support/world.ts'
 const ids = ['a', 'b', 'c']
 /** Seed addresses that a new node uses until it receives the membership. */
 const contacts = voters(...ids).peers
-const addVoter = (id: string): MembershipChange => ({
-  type: 'add-voter',
+const promote = (id: string): MembershipChange => ({ type: 'promote-learner', id })
+const addLearner = (id: string): MembershipChange => ({
+  type: 'add-learner',
   peer: { id, address: id },
 })
 const remove = (id: string): MembershipChange => ({ type: 'remove', id })
@@ -17,9 +18,11 @@ describe('changeMembership', () => {
     await using world = await World.of(ids)
     await world.start('d', { contacts })
     await world.start('e', { contacts })
+    watchOutcome(world.at('a').node.changeMembership([addLearner('d'), addLearner('e')]))
+    await world.tick(3)
     world.isolate('d', 'e')
     const outcome = watchOutcome(
-      world.at('a').node.changeMembership([remove('c'), addVoter('d'), addVoter('e')]),
+      world.at('a').node.changeMembership([remove('c'), promote('d'), promote('e')]),
     )
     await world.tick(3)
     expect(world.at('a').node.status().membership.outgoing).toEqual(ids)
@@ -33,7 +36,7 @@ describe('changeMembership', () => {
     await using world = await World.of(ids)
     watchOutcome(world.at('a').node.propose(text('x')))
     await world.start('d', { contacts })
-    watchOutcome(world.at('a').node.changeMembership([addVoter('d')]))
+    watchOutcome(world.at('a').node.addMember({ id: 'd', address: 'd' }))
     await world.tick(3)
     expect(world.at('d').machine.state).toEqual(['x'])
     expect(world.at('d').node.status().membership.voters).toEqual(['a', 'b', 'c', 'd'])
@@ -49,17 +52,17 @@ describe('changeMembership', () => {
   test('rejects with MEMBERSHIP_CHANGE_PENDING while another change is in progress', async () => {
     await using world = await World.of(ids)
     world.isolate('b', 'c')
-    const first = watchOutcome(world.at('a').node.changeMembership([addVoter('d')]))
-    const second = watchOutcome(world.at('a').node.changeMembership([addVoter('e')]))
+    const first = watchOutcome(world.at('a').node.changeMembership([addLearner('d')]))
+    const second = watchOutcome(world.at('a').node.changeMembership([addLearner('e')]))
     await world.settle()
     expect(second.error()).toMatchObject({ code: 'MEMBERSHIP_CHANGE_PENDING' })
     expect(first.state()).toBe('waiting')
-    expect(world.at('a').node.status().membership.voters).not.toContain('e')
+    expect(world.at('a').node.status().membership.learners).toEqual(['d'])
   })
 
   test('rejects an invalid change with MEMBERSHIP_CHANGE_REFUSED', async () => {
     await using world = await World.of(ids)
-    const outcome = watchOutcome(world.at('a').node.changeMembership([addVoter('b')]))
+    const outcome = watchOutcome(world.at('a').node.changeMembership([addLearner('b')]))
     await world.settle()
     expect(outcome.error()).toMatchObject({ code: 'MEMBERSHIP_CHANGE_REFUSED' })
   })
@@ -79,19 +82,19 @@ describe('changeMembership', () => {
   test('rejects with OUTCOME_UNKNOWN if leadership is lost before the change commits', async () => {
     await using world = await World.of(ids)
     world.isolate('a')
-    const outcome = watchOutcome(world.at('a').node.changeMembership([addVoter('d')]))
+    const outcome = watchOutcome(world.at('a').node.changeMembership([addLearner('d')]))
     await world.settle()
     await world.elect('b')
     world.heal()
     await world.tick(3)
     expect(outcome.error()).toMatchObject({ code: 'OUTCOME_UNKNOWN', leader: 'b' })
-    expect(world.at('a').node.status().membership.voters).toEqual(ids)
+    expect(world.at('a').node.status().membership).toEqual(voters(...ids))
   })
 
   test('rejects with OUTCOME_UNKNOWN if the change does not commit in time', async () => {
     await using world = await World.of(ids, { requestTimeoutTicks: 5 })
     world.isolate('a')
-    const outcome = watchOutcome(world.at('a').node.changeMembership([addVoter('d')]))
+    const outcome = watchOutcome(world.at('a').node.changeMembership([addLearner('d')]))
     await world.tick(4)
     expect(outcome.state()).toBe('waiting')
     await world.tick(1)
@@ -101,7 +104,7 @@ describe('changeMembership', () => {
   test('rejects with STOPPED if the node is disposed before the change commits', async () => {
     await using world = await World.of(ids)
     world.isolate('a')
-    const outcome = watchOutcome(world.at('a').node.changeMembership([addVoter('d')]))
+    const outcome = watchOutcome(world.at('a').node.changeMembership([addLearner('d')]))
     await world.settle()
     await world.at('a').node[Symbol.asyncDispose]()
     await world.settle()

@@ -54,15 +54,16 @@ describe('recoverCluster', () => {
     expect(proposal.value()).toMatchObject({ result: 'more is number 5' })
   })
 
-  test('the new cluster can include members with empty storage', async () => {
+  test('members with empty storage can join the new cluster', async () => {
     const disk = survivor()
-    await recover(disk, { members: ['a', 'd', 'e'].map(peer) })
+    await recover(disk)
     await using world = new World()
-    await world.start('a', {}, disk)
-    for (const id of ['d', 'e']) await world.start(id, { contacts: [peer('a')] })
+    const a = await world.start('a', {}, disk)
+    const d = await world.start('d', { contacts: [peer('a')] })
+    const added = watchOutcome(a.node.addMember(peer('d')))
     await world.tick(30)
-    for (const id of ['a', 'd', 'e'])
-      expect(world.at(id).node.status()).toMatchObject({ leader: 'a', appliedIndex: 7 })
+    expect(added.value()?.voters).toEqual(['a', 'd'])
+    expect(d.machine.state).toEqual(['2/2', '2/3', '3/4', '4/5'])
   })
 
   test('an old member that restarts is notified of its removal', async () => {
@@ -96,10 +97,10 @@ describe('recoverCluster', () => {
 
   test('a recovered cluster can be recovered again', async () => {
     const disk = survivor()
-    await recover(disk, { members: ['a', 'd', 'e'].map(peer) })
+    await recover(disk)
     const { membership, position } = await recover(disk)
-    expect(membership.removed.map(({ id }) => id)).toEqual(['b', 'c', 'd', 'e'])
-    expect(position.term).toBe(2_000_004)
+    expect(membership.removed.map(({ id }) => id)).toEqual(['b', 'c'])
+    expect(position.term).toBeGreaterThan(2_000_000)
   })
 })
 
@@ -151,7 +152,7 @@ describe('recoverCluster validation', () => {
     ['an empty storage', () => new Disk(), {}, /never belonged to a member/],
     ["a non-member's storage", survivor, { id: 'x', members: [peer('x')] }, /x is not a member/],
     ['a member list without the survivor', survivor, { members: [peer('d')] }, /must contain a/],
-    ['a reused member id', survivor, { members: [peer('a'), peer('b')] }, /b was a member/],
+    ['a second member', survivor, { members: [peer('a'), peer('d')] }, /only a.*addMember/],
   ]
 
   test.each(cases)(
@@ -167,14 +168,6 @@ describe('recoverCluster validation', () => {
       expect(disk.load()).toEqual(before)
     },
   )
-
-  test('rejects the id of a previously removed node', async () => {
-    const disk = survivor()
-    await recover(disk)
-    await expect(recover(disk, { members: [peer('a'), peer('c')] })).rejects.toMatchObject({
-      code: 'RECOVERY_REFUSED',
-    })
-  })
 
   test('rejects an inconsistent storage', async () => {
     const disk = diskWith({ term: 2, terms: [2] })

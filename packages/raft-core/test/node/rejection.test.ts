@@ -3,6 +3,7 @@ import { copyStorage, InvariantError, recoverCluster } from '../../src/index.ts'
 import { lostDataError } from '../../src/internal.ts'
 import { Disk } from '../support/disk.ts'
 import { heartbeat, requestVote, text, voters } from '../support/messages.ts'
+import { loadDisk, saveDisk } from '../support/saved-disk.ts'
 import { TestStorage, watchOutcome, World } from '../support/world.ts'
 
 const ids = ['a', 'b', 'c']
@@ -19,21 +20,23 @@ const failureOf = (work: Promise<unknown>): Promise<Error> =>
     (error: Error) => error,
   )
 
-/** Commits a write on a and b, and then restarts b with an empty disk. Its leader has not called yet. */
-async function wipeFollower(): Promise<World> {
+/** Commits a write on a and b, and then restarts b on an older copy. Its leader has not called yet. */
+async function rollBackFollower(): Promise<World> {
   const world = await World.of(ids)
+  await world.tick(1)
+  const copy = saveDisk(world.at('b').storage.disk)
   world.isolate('c')
   watchOutcome(world.at('a').node.propose(text('acknowledged')))
   await world.tick(2)
   await world.at('b').node.close()
   world.isolate('b', 'c')
-  await world.start('b', { membership })
+  await world.start('b', { membership }, loadDisk(copy))
   world.isolate('c')
   return world
 }
 
 async function rejectFollower(): Promise<World> {
-  const world = await wipeFollower()
+  const world = await rollBackFollower()
   await world.tick(1, ['a'])
   return world
 }
@@ -73,7 +76,7 @@ describe('a node that has lost acknowledged entries', () => {
   })
 
   test('is silent, and fails no request, until the rejection is durable', async () => {
-    await using world = await wipeFollower()
+    await using world = await rollBackFollower()
     const { node, storage, warnings } = world.at('b')
     const outcomes = [watchOutcome<unknown>(node.stopped), watchOutcome(node.read())]
     await world.settle()
@@ -88,12 +91,12 @@ describe('a node that has lost acknowledged entries', () => {
     storage.appends.open()
     await world.settle()
     expect(outcomes.map((each) => each.state())).toEqual(['done', 'failed'])
-    expect(storage.disk.hardState.votedFor).toBeNull()
+    expect(storage.disk.hardState.votedFor).not.toBe('c')
     expect(node.status().term).toBe(2)
   })
 
   test('stays rejected if it is closed during that write', async () => {
-    await using world = await wipeFollower()
+    await using world = await rollBackFollower()
     const { node, storage } = world.at('b')
     storage.appends.isShut = true
     await world.tick(1, ['a'])
@@ -104,7 +107,7 @@ describe('a node that has lost acknowledged entries', () => {
   })
 
   test.each(['fails', 'hangs'])('stops even if that write %s', async (fault) => {
-    await using world = await wipeFollower()
+    await using world = await rollBackFollower()
     const { node, storage } = world.at('b')
     if (fault === 'fails') storage.appends.failure = new Error('no space')
     else storage.appends.isShut = true
@@ -120,12 +123,12 @@ describe('a node that has lost acknowledged entries', () => {
     await using world = new World()
     const early = heartbeat({ from: 'a', to: 'b', term: 3, commit: 9 })
     world.transportTraits = { start: async (handlers) => handlers.onMessage(early) }
-    const { node, storage } = await world.start('b', { membership })
+    const { node, storage } = await world.start('b', { membership, trustsEmptyStorage: true })
     const clearRejection = tokenIn(await node.stopped)
     world.transportTraits = {}
     await expect(world.restart('b')).rejects.toThrow('marked as rejected')
     expect(storage.disk.owner?.node).toBe('b')
-    const restarted = await world.restart('b', { clearRejection })
+    const restarted = await world.restart('b', { clearRejection, trustsEmptyStorage: true })
     expect(restarted.node.status()).toMatchObject({ term: 3, commitIndex: 1, lastIndex: 1 })
   })
 
@@ -278,40 +281,9 @@ describe('offline operations', () => {
     const before = storage.disk.load()
     const error = await failureOf(recoverCluster(storage, { id: 'b', members }))
     expect(error).toMatchObject({ code: 'RECOVERY_REFUSED' })
-    expect(error.message).toMatch(/lost entries.*Recover another member.*term 1 and index 1,/)
+    expect(error.message).toMatch(/lost entries.*Recover another member.*term 2 and index 2,/)
     expect([tokenIn(error), storage.disk.load()]).toEqual([token, before])
     await recoverCluster(storage, { id: 'b', members, clearRejection: token })
     expect((await world.restart('b')).node.status().membership.voters).toEqual(['b'])
-  })
-})
-
-describe('the warning about a vote without a log', () => {
-  test('is emitted once by a member that was wiped while its leader was down', async () => {
-    await using world = await wipeFollower()
-    world.loses = ({ type, from, to }) => [from, to].includes('a') || type === 'append-entries'
-    for (let elections = 0; elections < 2; elections++) {
-      await world.restart('c')
-      await world.elect('c')
-    }
-    expect(world.at('b').warnings).toEqual([
-      expect.stringMatching(
-        /node b has voted.*no log.*first start.*replaceMember.*createIfMissing/,
-      ),
-    ])
-  })
-
-  test('is not emitted for a vote that is not granted', async () => {
-    await using world = new World()
-    const { warnings } = await world.start('b', { membership })
-    await world.deliver(requestVote({ from: 'a', to: 'b', term: 5, last: [1, 1] }))
-    await world.deliver(requestVote({ from: 'c', to: 'b', term: 5, last: [2, 9] }))
-    await world.deliver(requestVote({ from: 'a', to: 'b', term: 4, last: [2, 9] }))
-    expect(warnings).toEqual([])
-  })
-
-  test('is not emitted in a first election, or by a member with a log', async () => {
-    await using world = await World.of(ids)
-    await world.elect('b')
-    expect(ids.flatMap((id) => world.at(id).warnings)).toEqual([])
   })
 })

@@ -83,18 +83,21 @@ test('an old member is rejected with a warning', async () => {
   expect(world.at('c').warnings.join()).toContain('another cluster')
 })
 
-test('empty members receive the backup from a restored member', async () => {
+test('members that the restore has skipped elect no leader, and advise a recovery', async () => {
   await using world = new World()
   await world.start('a', { membership }, await restore('a'))
   for (const id of 'bc') await world.start(id, { membership })
   await world.tick(60)
-  for (const id of 'bc') expect(world.at(id).machine.state).toEqual(['kept'])
+  for (const id of 'bc') {
+    expect(world.at(id).node.status().leader).toBeNull()
+    expect(world.at(id).warnings).toEqual([expect.stringContaining('recoverCluster')])
+  }
 })
 
 test('an empty member joins the cluster of its snapshot, even if another leader contacts it', async () => {
   await using world = new World()
-  const a = await world.start('a', {}, await restore('a'))
-  const { storage, node } = await world.start('c', { membership })
+  const a = await world.start('a', { trustsEmptyStorage: true }, await restore('a'))
+  const { storage, node } = await world.start('c', { membership, trustsEmptyStorage: true })
   storage.snapshotWrites.isShut = true
   await world.elect('a')
   await world.tick(3)

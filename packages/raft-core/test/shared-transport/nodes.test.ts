@@ -15,6 +15,9 @@ import { TestStorage } from '../support/world.ts'
 import { COMMAND, counter, createCluster, IDS, membershipOf, throttle } from './group-cluster.ts'
 import { pass, until, virtualTime } from './network.ts'
 
+/** Lets a majority create a group, as under a group host. */
+const HOSTED = { trustsEmptyStorage: true }
+
 test('groups with different members keep their commands apart, and change independently', async () => {
   const { a, b, c, startGroup } = createCluster()
   await startGroup('all')
@@ -43,13 +46,13 @@ test('the heartbeats of all groups share a message', LONG, async () => {
 test('a stopped group is reported, and may be created only if this process cannot have had data', async () => {
   const { a, b, c } = createCluster()
   await c.shared.start()
-  for (const each of [a, b]) await each.start('room')
+  for (const each of [a, b]) await each.start('room', HOSTED)
   await a.node('room').propose(COMMAND)
   await pass(2_500)
   expect(c.stopped.length).toBeLessThanOrEqual(4)
   expect(c.stopped.at(-1)).toEqual({ name: 'room', from: 'a', mayCreate: true })
 
-  await (await c.start('room')).read()
+  await (await c.start('room', HOSTED)).read()
   await c.stop('room')
   await pass(1_500)
   expect(c.stopped.at(-1)).toEqual({ name: 'room', from: 'a', mayCreate: false })
@@ -82,7 +85,7 @@ test('a node without groups receives no command or snapshot, and causes a warnin
     environment: virtualTime(),
   })
   onTestFinished(() => plain.close())
-  for (const each of [a, c]) await each.start('room')
+  for (const each of [a, c]) await each.start('room', HOSTED)
   await a.node('room').propose(COMMAND)
   const meta = await a.node('room').snapshot()
   const other = a.shared.group('other')
@@ -303,7 +306,7 @@ test('a new group does not wait for a process that has long been silent', async 
   network.partition('c')
   await pass(5_000)
   const startMs = virtualTime().now()
-  for (const each of [a, b]) await each.start('new')
+  for (const each of [a, b]) await each.start('new', HOSTED)
   await a.node('new').propose(COMMAND)
   expect(virtualTime().now() - startMs).toBeLessThan(1_000)
 })
