@@ -114,7 +114,8 @@ function precedesClusterId(message: Message): boolean {
   return isCandidate && message.lastLog.index < CLUSTER_ID_INDEX
 }
 
-function isKnown(raft: RaftState, id: NodeId): boolean {
+/** Whether the node is a member, or was removed. */
+export function isKnown(raft: RaftState, id: NodeId): boolean {
   const { peers, removed } = membership(raft)
   return peers.some((peer) => peer.id === id) || removed.some((peer) => peer.id === id)
 }

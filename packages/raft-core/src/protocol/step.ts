@@ -48,10 +48,8 @@ export function step(raft: RaftState, message: ProtocolMessage): void {
   })
   if (message.to !== raft.id) return ignore(raft, message, 'addressed to another node')
   if (hasOtherInitialVoters(raft, message)) return rejectOtherInitialVoters(raft, message)
-  if (isForeign(raft, message)) {
-    checkSoleFounder(raft, message)
-    return rejectForeign(raft, message)
-  }
+  checkSoleFounder(raft, message)
+  if (isForeign(raft, message)) return rejectForeign(raft, message)
   if (isRemoved(raft, message)) return rejectRemoved(raft, message)
   if (raft.foreignNodes.size > 0) raft.foreignNodes.delete(message.from)
   if (checkInitialMember(raft, message)) campaignEarly(raft, message.from)

@@ -4,7 +4,7 @@ import type { Message } from '../../src/messages.ts'
 import { collect } from '../../src/conformance/check.ts'
 import { streamOf } from '../support/backups.ts'
 import { Disk } from '../support/disk.ts'
-import { text, voters } from '../support/messages.ts'
+import { heartbeat, text, voters } from '../support/messages.ts'
 import { TestStorage, watchOutcome, World } from '../support/world.ts'
 
 const ids = ['a', 'b', 'c']
@@ -231,6 +231,18 @@ describe('a new cluster', () => {
     expect((await world.restart('a')).node.status().membership).toEqual(membership)
   })
 
+  test('forms after an interruption, even if a storage does not keep the cluster id', async () => {
+    await using world = new World()
+    for (const id of ids) await world.start(id, { membership })
+    world.loses = ({ type }) => type === 'append-entries'
+    await world.elect('a')
+    await world.at('a').node.close()
+    world.at('a').storage.disk.owner = null
+    await world.restart('a')
+    world.heal()
+    await write(world, 'a', 'x')
+  })
+
   test('keeps its list once a member has an entry, or knows of a cluster', async () => {
     await using world = await writeWithoutC()
     await wipe(world, 'b')
@@ -278,6 +290,26 @@ describe('a sole initial member that starts empty after its cluster has grown', 
     await expect(world.restart('a', alone)).rejects.toMatchObject({ reason: 'lost-log' })
     await write(world, 'b', 'later')
     expect(world.at('b').machine.state).toEqual(['acknowledged', 'later'])
+  })
+
+  test('stops when a leader that does not know the cluster id reaches it', async () => {
+    await using world = await grow('b', 'c')
+    await world.start('a', alone)
+    await world.deliver({ ...heartbeat({ from: 'b', to: 'a', term: 9 }), expectsData: true })
+    expect(await world.at('a').node.stopped).toMatchObject(FOUNDED_AGAIN)
+  })
+
+  test('is not stopped by a late message from its own former leader', async () => {
+    await using world = await World.of(['a'])
+    await add(world, 'a', 'b')
+    await world.elect('b')
+    await world.tick()
+    const late = world.sent.findLast(({ type, from }) => type === 'heartbeat' && from === 'b')!
+    await world.elect('a')
+    watchOutcome(world.at('a').node.changeMembership([{ type: 'demote-voter', id: 'b' }]))
+    await world.tick(3)
+    await world.deliver(late)
+    await write(world, 'a', 'x')
   })
 
   test('stops when a member without a quorum reaches it soon after its start', async () => {
