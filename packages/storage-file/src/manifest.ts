@@ -38,6 +38,10 @@ export interface SnapshotInfo {
   readonly meta: SnapshotMeta
 }
 
+export function snapshotName(file: number): string {
+  return `snapshot-${file}`
+}
+
 /** The manifest's contents: the set of live files. */
 export interface Content {
   /** The last durable record number when the manifest was written. A shorter log is corrupt. */

@@ -24,8 +24,9 @@ import {
   writeFully,
 } from './files.ts'
 import { lacksDescriptors, type WaitForSpace, retryOnExhaustion } from './full-disk.ts'
-import { type Manifest, readManifest, type SnapshotInfo } from './manifest.ts'
+import { type Manifest, readManifest, type SnapshotInfo, snapshotName } from './manifest.ts'
 import { hasReserve, RESERVE_FILE, writeReserve } from './reserve.ts'
+import { hasOtherChecksum, recordChecksum } from './snapshot-checksum.ts'
 import { syncDirectory } from './sync-directory.ts'
 
 /** A snapshot that compaction needs leaves little space, because the log's next segment is preallocated. */
@@ -45,7 +46,7 @@ const abandonedReaders = new FinalizationRegistry<() => void>((close) => close()
 
 export type Snapshots = SnapshotManager<SnapshotInfo>
 
-/** Rejects if the latest snapshot file is missing or has the wrong size, unless it is disposable. */
+/** Rejects if the latest snapshot file is missing or is not the one that was written, unless it is disposable. */
 export async function openSnapshots(parts: SnapshotParts): Promise<Snapshots> {
   const { location, manifest, onError } = parts
   const { snapshot } = manifest.content
@@ -62,18 +63,22 @@ export async function openSnapshots(parts: SnapshotParts): Promise<Snapshots> {
   const kept = manifest.content.snapshot
   for (const name of markers)
     if (kept === null || name !== markerName(kept)) await removeUnused(location, name, onError)
+  await recordChecksum(parts, kept)
   return new SnapshotManager<SnapshotInfo>(files, kept)
 }
 
 async function findCorruption(
   location: string,
-  { file, bytes }: SnapshotInfo,
+  snapshot: SnapshotInfo,
 ): Promise<StorageError | null> {
-  const name = snapshotName(file)
+  const name = snapshotName(snapshot.file)
   const found = await stat(join(location, name)).catch(ignoreMissing)
   if (found === null) return missingSnapshotError(location, name)
-  if (found.size === snapshotFileSize(bytes)) return null
-  return corruptionError(location, `${name} has ${found.size} bytes, not the expected size`)
+  if (found.size !== snapshotFileSize(snapshot.bytes))
+    return corruptionError(location, `${name} has ${found.size} bytes, not the expected size`)
+  if (await hasOtherChecksum(location, snapshot))
+    return corruptionError(location, `${name} has the checksum of another snapshot`)
+  return null
 }
 
 /** Stores each snapshot in its own file. Updating the manifest commits the snapshot. */
@@ -146,6 +151,7 @@ class SnapshotFiles implements SnapshotMedium<SnapshotInfo> {
         await this.remove(snapshot)
       throw error
     }
+    await recordChecksum(this.#parts, snapshot)
   }
 
   async *read({ file, bytes }: SnapshotInfo): AsyncGenerator<Uint8Array> {
@@ -184,8 +190,4 @@ class SnapshotFiles implements SnapshotMedium<SnapshotInfo> {
       retryOnExhaustion(waitForSpace, () => open(join(location, name), flags, 0o600)),
     )
   }
-}
-
-function snapshotName(number: number): string {
-  return `snapshot-${number}`
 }

@@ -121,7 +121,7 @@ describe.each(FAULTS)('after any %s', (fault) => {
     onEachStep(async (steps) => {
       const isDone = await replaceSnapshot(steps, false, false)
       expect(await snapshotBytesAfterRestart()).toBeOneOf(isDone ? [20] : [10, 20])
-      expect(await filesIn(directory.data)).toHaveLength(3)
+      expect(await filesIn(directory.data)).toHaveLength(4)
     }))
 
   test('in a snapshot, the disposable snapshots may still be deleted', () =>

@@ -152,7 +152,12 @@ test('a disposable snapshot reserves the space that its replacement needs', asyn
     await replace(...args)
   })
   await storage.writeSnapshot(meta, Readable.from([]))
-  expect(await filesIn(directory.data)).toEqual(['log-1', 'manifest', 'snapshot-2'])
+  expect(await filesIn(directory.data)).toEqual([
+    '.checksum-2-0-0-0',
+    'log-1',
+    'manifest',
+    'snapshot-2',
+  ])
 })
 
 test.each([
