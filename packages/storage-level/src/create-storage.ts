@@ -26,8 +26,7 @@ export function levelStorage(
 
 /**
  * Creates one LevelDB or RocksDB directory for many Raft groups, whose concurrent writes share a sync.
- * `createIfMissing` applies to the directory: set it to false in a service, and create the directory in
- * a separate step that calls `list`.
+ * `createIfMissing` applies to the directory, which the first call, such as `list`, creates.
  *
  * @example
  * await using disk = sharedLevelStorage({ location: 'data' })

@@ -23,9 +23,8 @@ export interface LevelStorageOptions {
    */
   readonly fsync?: boolean
   /**
-   * Whether to initialize a missing or empty directory. Set to false when restarting an existing
-   * node, so that a wiped directory is rejected as `CORRUPT` instead of being mistaken for a new
-   * node. Default true.
+   * Whether to initialize a missing or empty directory. If false, `load` rejects with `CORRUPT`
+   * instead, so that a member whose volume is mounted late need not be replaced. Default true.
    */
   readonly createIfMissing?: boolean
   /**

@@ -201,9 +201,9 @@ describe('write-ahead log recovery', () => {
     await storage.load()
     const large = { ...batch(10, 13, 4).entries[0], data: new Uint8Array(100_000).fill(9) }
     await storage.append({ ...batch(10, 11, 4), entries: [large as Entry] })
-    await storage[Symbol.asyncDispose]()
     const path = await journal()
     const whole = await readFile(path)
+    await storage[Symbol.asyncDispose]()
     expect(whole.length).toBeGreaterThan(100_000)
     // The pages of an unsynced write reach the disk in any order, or not at all.
     for (let at = 0; at < whole.length; at += 3 * 4_096) {
@@ -245,6 +245,14 @@ describe('write-ahead log recovery', () => {
     expect(code).toBe('CORRUPT')
     expect(reason).toBeUndefined()
     expect(message).toContain('all its data is missing')
+  })
+
+  test('reports CORRUPT for a bit flip in the last write before a clean shutdown', async () => {
+    await writeSome()
+    const path = await journal()
+    const bytes = await readFile(path)
+    await writeFile(path, bytes.fill('E', bytes.indexOf('entry 9'), bytes.indexOf('entry 9') + 1))
+    expect((await failure()).code).toBe('CORRUPT')
   })
 
   test('reports CORRUPT for a bit flip before the last write', async () => {
