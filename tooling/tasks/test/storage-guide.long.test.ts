@@ -96,6 +96,57 @@ test('the adapter passes the conformance suite', { timeout: TIMEOUT_MS }, async 
   expect(output).toContain('reading a corrupted snapshot fails')
 })
 
+test('a second open fails with LOCKED', async () => {
+  const main = `
+    import { sqliteStorage } from './sqlite-storage.mts'
+
+    const first = sqliteStorage('raft.db')
+    await first.load()
+    await sqliteStorage('raft.db').load().catch((error) => console.log(error.code))
+    await first.close()`
+  expect(await run(await projectOf(main))).toBe('LOCKED\n')
+})
+
+test('a flipped bit never changes the loaded data', { timeout: TIMEOUT_MS }, async () => {
+  const main = `
+    import { readFileSync, writeFileSync } from 'node:fs'
+    import { bootstrapMembership } from '@coracle/raft-core'
+    import { sqliteStorage } from './sqlite-storage.mts'
+
+    async function read(path) {
+      const storage = sqliteStorage(path)
+      try {
+        const stored = await storage.load()
+        const entries = stored.lastIndex ? await storage.entries(1, 2, { maxBytes: 1 }) : []
+        return JSON.stringify([stored, entries])
+      } finally {
+        await storage.close()
+      }
+    }
+
+    const storage = sqliteStorage('raft.db')
+    await storage.load()
+    const position = { index: 1, term: 5 }
+    const entries = [{ ...position, type: 'command', data: Uint8Array.of(7) }]
+    const hardState = { term: 5, votedFor: 'b', commitIndex: 1 }
+    await storage.append({ reset: null, entries, hardState })
+    const meta = { position, membership: bootstrapMembership([]), membershipIndex: 0 }
+    await storage.writeSnapshot(meta, [Uint8Array.of(8)])
+    await storage.close()
+
+    const [file, expected] = [readFileSync('raft.db'), await read('raft.db')]
+    const outcomes = new Set()
+    for (const [at, byte] of file.entries()) {
+      if (byte === 0) continue
+      // Clearing the lowest set bit turns the smallest counts and IDs into 0.
+      writeFileSync('flipped.db', file.with(at, byte & (byte - 1)))
+      const found = await read('flipped.db').catch(() => null)
+      outcomes.add(found === null ? 'rejected' : found === expected ? 'intact' : 'changed at ' + at)
+    }
+    console.log([...outcomes].sort().join())`
+  expect(await run(await projectOf(main))).toBe('intact,rejected\n')
+})
+
 test('a write that does not fit is rolled back, and the adapter keeps working', async () => {
   const main = `
     import { bootstrapMembership } from '@coracle/raft-core'
