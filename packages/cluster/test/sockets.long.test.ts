@@ -76,6 +76,13 @@ test('the certificate derived from a secret is stable across releases', () => {
   ).toMatchInlineSnapshot(`"14:E2:FB:F1:38:99:D4:B3:3A:0F:25:05:EF:21:45:BD:96:D0:FD:93"`)
 })
 
+test('an insecure member may listen on all interfaces', async () => {
+  const [address = ''] = await freeAddresses(1)
+  const listen = address.replace('127.0.0.1', '0.0.0.0')
+  const { node } = await startInRealTime({ address, listen, founders: [address], insecure: true })
+  expect(node.status().membership.voters).toHaveLength(1)
+})
+
 test('aborting startup releases the port', async () => {
   const [address = '', absent = ''] = await freeAddresses(2)
   const stop = new AbortController()
@@ -98,6 +105,8 @@ test.each<[ClusterOptions, string]>([
   [{ secret: 'password' }, 'at least 32'],
   [{ secret: [] }, 'empty list'],
   [{ secret: undefined, tls: certified }, 'tls requires ca'],
+  [{ secret: undefined, tls: { ...certified, ca: '' } }, 'tls requires ca'],
+  [{ secret: undefined, listen: '0.0.0.0:1', tls: { ...tls, requestCert: false } }, 'requestCert'],
   [{ address: '0.0.0.0:1' }, 'pass it as listen'],
   [{ address: '', join: 'a:1' }, 'require the address'],
   [{ address: '' }, 'secret requires the address'],

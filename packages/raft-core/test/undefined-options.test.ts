@@ -44,6 +44,7 @@ const TLS: Record<keyof PeerTls, unknown> = {
   cert: 'cert',
   pfx: 'pfx',
   ca: 'ca',
+  crl: 'crl',
   requestCert: false,
   rejectUnauthorized: false,
   secureOptions: 1,
@@ -70,7 +71,7 @@ test('a read uses maxLagMs if atLeast is undefined', async () => {
 })
 
 test('a network transport uses the default for an undefined option', () => {
-  const required = { id: 'a', cluster: 'test', listen: { host: 'a', port: 1 } }
+  const required = { id: 'a', cluster: 'test', listen: { host: 'localhost', port: 1 } }
   const listen = { ...unset(['path', 'secure']), ...required.listen }
   expect(resolveNetworkOptions({ ...unset(NETWORK_OPTIONS), ...required, listen })).toStrictEqual({
     ...resolveNetworkOptions(required),

@@ -14,8 +14,9 @@ import { onTestFinished } from 'vitest'
 
 interface TestTls extends SecureContextOptions {
   readonly requestCert?: boolean
+  readonly rejectUnauthorized?: boolean
   readonly checkServerIdentity?: (host: string, certificate: PeerCertificate) => Error | undefined
-  readonly checkCaller?: (socket: TLSSocket) => Promise<void> | Promise<boolean>
+  readonly checkCaller?: (socket: TLSSocket) => boolean | Promise<boolean>
   readonly explain?: (error: Error, caller: TLSSocket) => string
   readonly whenCalling?: SecureContextOptions
 }

@@ -39,7 +39,7 @@ export function testProxies(startNode: StartNode, tlsHangUp: 'destroy' | 'end'):
 
   test('does not report a peer as down if it disconnects after the TLS handshake', async () => {
     let calls = 0
-    const checkCaller = (): Promise<void> =>
+    const checkCaller = (): Promise<boolean> =>
       Promise.reject(new Error(`call ${++calls} is unwanted`))
     const b = await startNode('b', { tls: { ...tls, checkCaller } })
     const a = await startNode('a', { ...EAGER, tls })

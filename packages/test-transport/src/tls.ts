@@ -115,6 +115,42 @@ export function testTls(startNode: StartNode, absentServerName: string | false):
     expect(refusals(node)).toEqual([])
   })
 
+  test.each([undefined, null, 0, 'false', ['orders']])(
+    'a checkCaller that resolves to %j rejects the caller',
+    async (result) => {
+      const node = await startNode('b', {
+        tls: { ...tls, checkCaller: async () => result as never },
+      })
+      const caller = await startNode('a', { tls })
+      caller.transport.setPeers([{ id: 'b', address: node.address }])
+      await until(() => caller.events.length > 0)
+      expect(caller.events[0]).toMatchObject({ type: 'peer-unreachable' })
+      expect(refusals(node)[0]).toContain('checkCaller must return true')
+    },
+  )
+
+  test('a listener on all interfaces needs tls with ca, or insecure', async () => {
+    const listen = { host: '0.0.0.0', port: 0 }
+    await expect(startNode('b', { listen })).rejects.toThrow('set tls')
+    await expect(startNode('b', { listen, tls: identity })).rejects.toThrow('set tls.ca')
+    const onWarning = vi.fn<() => void>()
+    await startNode('b', { listen, tls, onWarning })
+    await startNode('b', { listen, insecure: true, onWarning })
+    expect(onWarning).not.toHaveBeenCalledWith(
+      expect.stringContaining('insecure'),
+      expect.anything(),
+    )
+  })
+
+  test.each(['requestCert', 'rejectUnauthorized'])(
+    'renewTls rejects enabling %s, which the listener would ignore',
+    async (name) => {
+      const lax = await startNode('b', { tls: { ...tls, [name]: false } })
+      expect(() => lax.transport.renewTls({ [name]: true })).toThrow('only by a restart')
+      expect(() => lax.transport.renewTls(tls)).not.toThrow()
+    },
+  )
+
   test('renewTls rejects a checkCaller that is not a function', async () => {
     const { transport } = await startNode('b', { tls })
     expect(() => transport.renewTls({ checkCaller: true as never })).toThrow(/checkCaller/)
@@ -182,7 +218,13 @@ export function testTls(startNode: StartNode, absentServerName: string | false):
   ])('the server name for $host with $named is $sent', async ({ host, named, ...expected }) => {
     const names: { sent?: unknown; verified?: string } = {}
     const node = await startNode('b', {
-      tls: { ...tls, checkCaller: async ({ servername }) => void (names.sent = servername) },
+      tls: {
+        ...tls,
+        checkCaller({ servername }) {
+          names.sent = servername
+          return true
+        },
+      },
     })
     const peer = await startNode('a', {
       tls: { ...tls, ...named, checkServerIdentity: (name) => void (names.verified = name) },

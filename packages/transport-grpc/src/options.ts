@@ -33,10 +33,11 @@ export interface TlsMaterial extends SecureContextOptions {
    */
   readonly verifyCallerHost?: boolean
   /**
-   * Authorizes an inbound connection after the TLS handshake. The connection is closed if the
-   * function throws, or if its promise rejects or resolves to false. Default: no additional check.
+   * Authorizes an inbound connection after the TLS handshake. The connection is closed unless the
+   * function returns or resolves to true. The message of a thrown error is traced as the reason.
+   * Default: no additional check.
    */
-  readonly checkCaller?: (socket: TLSSocket) => Promise<void> | Promise<boolean>
+  readonly checkCaller?: (socket: TLSSocket) => boolean | Promise<boolean>
   /** Formats a TLS handshake error for logging. Defaults to Node's error message. */
   readonly explain?: (error: Error, caller: TLSSocket) => string
   /**

@@ -54,8 +54,8 @@ const reissued = root.write('reissued.pem', root.reissue(retired.ca) + retired.c
 const tls = { ca: root.ca, cert: server.cert, key: server.key }
 const mutual = { ...tls, requestCert: true }
 
-async function requireApp(socket: TLSSocket): Promise<void> {
-  if (socket.getPeerCertificate().subject.CN !== 'app') throw new Error('not the app')
+function isApp(socket: TLSSocket): boolean {
+  return socket.getPeerCertificate().subject.CN === 'app'
 }
 
 /** Throws if the caller's chain includes the retired CA. */
@@ -184,9 +184,9 @@ test.for<Row>([
     [anonymous, untrusted],
   ],
   ['transport tls.crl', transports({ ...tls, crl: lists }), kept, revoked],
-  ['transport tls.crl as one string', transports({ ...tls, crl: lists.join('') }), app, revoked],
+  ['transport tls.crl as one string', transports({ ...tls, crl: lists.join('') }), kept, revoked],
   ['transport tls.minVersion', transports({ ...tls, minVersion: 'TLSv1.3' }), tls13, [tls12()]],
-  ['transport tls.checkCaller', transports({ ...tls, checkCaller: requireApp }), app, [other]],
+  ['transport tls.checkCaller', transports({ ...tls, checkCaller: isApp }), app, [other]],
 ])('%s admits only permitted callers', async ([, start, permitted, forbidden, status]) => {
   for (const url of await start()) {
     const callers = [permitted, ...forbidden]

@@ -219,7 +219,7 @@ function checkCallerTests(test: NetworkTest, { tls }: CallerSetup): void {
 }
 
 function omittedOptionTests(test: NetworkTest, { tls }: CallerSetup): void {
-  const checkCaller = (): Promise<void> => Promise.reject(new Error('not a member'))
+  const checkCaller = (): Promise<boolean> => Promise.reject(new Error('not a member'))
 
   test('renewTls keeps checkCaller if it is omitted', async (nodes) => {
     const b = await nodes.start('b', { tls: { ...tls.b, checkCaller } })

@@ -19,10 +19,10 @@ export interface SuiteTls extends Certified {
   readonly ca: string
   readonly checkServerIdentity?: (host: string) => Error | undefined
   /**
-   * Authorizes an inbound connection after the TLS handshake. If the returned promise rejects, the
-   * connection is closed.
+   * Authorizes an inbound connection after the TLS handshake. The connection is closed unless the
+   * returned promise resolves to true.
    */
-  readonly checkCaller?: (caller: SecureCaller) => Promise<void>
+  readonly checkCaller?: (caller: SecureCaller) => Promise<boolean>
   /** The certificate for outbound connections. */
   readonly whenCalling?: Certified
 }

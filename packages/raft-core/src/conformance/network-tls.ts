@@ -116,6 +116,7 @@ function callerTests(test: NetworkTest, { a: tlsOfA, b: tlsOfB, elsewhere }: Ide
     const seen = new Set<string | undefined>()
     const checkCaller: SuiteTls['checkCaller'] = async (caller) => {
       seen.add(caller.getPeerX509Certificate()?.subject)
+      return true
     }
     const b = await nodes.start('b', { tls: { ...tlsOfB, checkCaller } })
     const a = await nodes.start('a', { tls: { ...tlsOfA, whenCalling: elsewhere } })

@@ -45,9 +45,7 @@ export function latestFirst(certificates: readonly Certificate[]): Certificate[]
 /** Reads PEM data in any form that Node's TLS options accept. */
 export function parseCertificates(option: unknown): Certificate[] {
   const { X509Certificate } = builtinModule('node:crypto') as NodeCrypto
-  const texts = [option ?? []]
-    .flat()
-    .map((each) => (typeof each === 'string' ? each : decode(each)))
+  const texts = [option ?? []].flat().map(decodePem)
   return (texts.join().match(PEM_CERTIFICATE) ?? []).flatMap((pem) => {
     try {
       return [new X509Certificate(pem)]
@@ -80,9 +78,11 @@ export function parsePfx({
   }
 }
 
-function decode(bytes: unknown): string {
-  if (!ArrayBuffer.isView(bytes)) return ''
-  return new TextDecoder().decode(new Uint8Array(bytes.buffer, bytes.byteOffset, bytes.byteLength))
+/** Returns a string or a buffer as a string, and an empty string for any other value. */
+export function decodePem(pem: unknown): string {
+  if (typeof pem === 'string') return pem
+  if (!ArrayBuffer.isView(pem)) return ''
+  return new TextDecoder().decode(new Uint8Array(pem.buffer, pem.byteOffset, pem.byteLength))
 }
 
 export function endOf({ validTo }: Certificate): number {

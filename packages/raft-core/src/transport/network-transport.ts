@@ -10,8 +10,9 @@ export interface NetworkTransport<Tls extends object> extends Transport {
   /**
    * Replaces the given TLS options, such as the certificate, for new connections. Options that are
    * omitted or undefined keep their values. Existing connections are unaffected. Throws a TypeError
-   * if the transport was created without TLS. If a key or certificate is invalid, throws Node's
-   * error and keeps the current settings.
+   * if the transport was created without TLS, if the new options require `insecure`, or if they
+   * enable `requestCert` or `rejectUnauthorized` after the start. If a key or certificate is invalid,
+   * throws Node's error. After an error, the current settings stay in use.
    */
   renewTls(tls: Tls): void
 }

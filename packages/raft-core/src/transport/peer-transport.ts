@@ -12,11 +12,13 @@ import { type Caller, type CallerHandlers, CallerVerifier } from './caller-verif
 import { CertificateExpiry } from './certificate-expiry.ts'
 import { findUsageMistakes } from './certificate-usage.ts'
 import { type CallSelf, DuplicateProbe } from './duplicate-probe.ts'
+import { checkExposure } from './exposure.ts'
 import type { NetworkTransport } from './network-transport.ts'
 import type { ResolvedNetworkOptions } from './options.ts'
 import type { PeerReports, Reconnector } from './reconnector.ts'
 import { placeToCall } from './places.ts'
 import {
+  checkListenerRenewal,
   checkRenewal,
   checkTlsTypes,
   findPfxMistake,
@@ -143,6 +145,8 @@ class PeerTransport<Tls extends PeerTls> implements NetworkTransport<Tls> {
   readonly #stopped = new AbortController()
   #handlers: TransportHandlers | null = null
   #inbound: WireInbound<Tls> | null = null
+  /** The TLS options with which the listeners were created. */
+  #initialTls: Tls | null = null
   #disposal: Promise<void> | null = null
   readonly reportsPeerStatus = true
 
@@ -195,6 +199,7 @@ class PeerTransport<Tls extends PeerTls> implements NetworkTransport<Tls> {
         this.#options.maxConnections >= CONNECTIONS_PER_PEER * this.#links.size,
     })
     this.#inbound = inbound
+    this.#initialTls = this.#options.tls
     this.#handlers = handlers
     await inbound.listen()
     // If the transport was disposed during `listen`, close any listeners that opened afterwards.
@@ -216,6 +221,8 @@ class PeerTransport<Tls extends PeerTls> implements NetworkTransport<Tls> {
     checkRenewal(renewal, this.#options.warn)
     const tls = mergeTls(this.#options.tls, renewal)
     // Validate first, so that an invalid certificate has no effect.
+    checkExposure({ ...this.#options, tls })
+    if (this.#initialTls !== null) checkListenerRenewal(this.#initialTls, tls)
     this.#wire.checkTls(tls)
     this.#inbound?.setSecureContext(inboundTls(tls))
     this.#options.tls = tls

@@ -89,7 +89,7 @@ test.each<[string, PeerTls, string | null]>([
 test('a renewal warns if its pfx displaces the key of whenCalling.cert', () => {
   const [warn, checkTls] = [vi.fn(), vi.fn()]
   const tls = { key: ROOT, cert: ROOT, ca: ROOT, whenCalling: { cert: ROOT } }
-  const options = { id: 'a', tls, mixed: null, warn }
+  const options = { id: 'a', listen: [], tls, mixed: null, warn }
   peerTransport<PeerTls>(options as never, { checkTls } as never).renewTls(PFX)
   expect(warn.mock.calls).toEqual([[expect.stringContaining('the key in pfx'), 'TLS_OPTION']])
   expect(outboundTls(checkTls.mock.lastCall?.[0]).pfx).toBe(PFX.pfx)

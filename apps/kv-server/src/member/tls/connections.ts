@@ -62,6 +62,7 @@ export function peerSecurity(
         findRejectionReason(socket, certificates) ??
         (await checkSocketAddress(socket, config, resolver))
       if (rejection !== null) throw new CertificateRejectedError(rejection)
+      return true
     },
   }
 }
