@@ -17,10 +17,8 @@ const disk = memoryDisk()
 
 export const STORAGES = {
   memory: (): Storage => disk.open(),
-  level: (location: string, createIfMissing = true): Storage =>
-    levelStorage({ location, createIfMissing }),
-  file: (location: string, createIfMissing = true): Storage =>
-    fileStorage({ location, createIfMissing }),
+  level: (location: string): Storage => levelStorage({ location }),
+  file: (location: string): Storage => fileStorage({ location }),
 }
 
 export const TRANSPORTS = {
@@ -29,7 +27,7 @@ export const TRANSPORTS = {
 }
 
 /**
- * A member with volatile storage loses its vote and log on exit, so it must never restart with the
+ * A member with volatile storage loses its vote and log on exit, so it cannot rejoin with the
  * same ID.
  */
 export function isDurable(storage: keyof typeof STORAGES): boolean {

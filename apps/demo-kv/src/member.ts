@@ -18,7 +18,7 @@ import { formatMetrics } from '@coracle/raft-core'
 const config = JSON.parse(process.argv[2] ?? '') as MemberConfig & {
   readonly restore?: { readonly path: string; readonly timeMs: number }
 }
-const { id, peers, directory, isFirstStart } = config
+const { id, peers, directory } = config
 const listen = { host: HOST, port: config.raftPort }
 const isInitialMember = peers.some((peer) => peer.id === id)
 
@@ -31,8 +31,7 @@ if (config.restore !== undefined) {
 }
 
 // These resources are closed in reverse order at the end of the program.
-// A member that has lost its directory must be replaced, so only its first start may create one.
-await using storage = STORAGES[config.storage](directory, isFirstStart)
+await using storage = STORAGES[config.storage](directory)
 await using transport = TRANSPORTS[config.transport]({ id, cluster: 'demo-kv', listen })
 await using kv = await startKvStore({
   id,

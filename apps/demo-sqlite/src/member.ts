@@ -19,10 +19,10 @@ import { existingDatabase, InvalidCommandError, SqliteStateMachine } from './sta
 import { readScript, type Script } from './statements.ts'
 
 const config = JSON.parse(process.argv[2] ?? '') as MemberConfig & { readonly importFrom?: string }
-const { id, directory, isFirstStart, importFrom } = config
+const { id, directory, importFrom } = config
 const listen = { host: HOST, port: config.raftPort }
 // A member that has lost its directory must be replaced, so only its first start may create one.
-const openStorage = () => STORAGES[config.storage](join(directory, 'raft'), isFirstStart)
+const openStorage = () => STORAGES[config.storage](join(directory, 'raft'))
 mkdirSync(directory, { recursive: true })
 
 // The first member creates the cluster, once. The others start empty, and are added to it.

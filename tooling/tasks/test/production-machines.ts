@@ -52,7 +52,7 @@ export interface Machine {
   stderr: string
   /** The exit code and the signal of the latest service process. */
   exited: Promise<unknown[]>
-  /** Writes `member.env`. Without `members`, it has the page's list. */
+  /** Writes `member.env`. Without `members`, it is the page's file for the first start. */
   configure(members?: readonly Machine[] | string): Promise<void>
   /** Runs a command, and returns its output. */
   run(script: string): Promise<string>
@@ -104,6 +104,7 @@ export async function createSite(): Promise<Site> {
         const text = environmentFile
           .replace(/(?<=^ID=).*/, machine.id)
           .replace(/(?<=^MEMBERS=).*/m, (printed) => list ?? printed)
+          .replace(/^NEW_CLUSTER=.*\n/m, (line) => (list === undefined ? line : ''))
         const all = `${localize(text)}PORT=${port}\nMETRICS_PORT=${metricsPort}\n`
         return writeFile(join(cwd, 'member.env'), all)
       },

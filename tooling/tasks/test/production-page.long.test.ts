@@ -46,15 +46,14 @@ async function onLeader(machines: readonly Machine[], script: string): Promise<v
 }
 
 async function deploy(machines: readonly Machine[]): Promise<void> {
-  for (const machine of machines) await machine.run(command('--first-start'))
   for (const machine of machines) machine.start()
   for (const machine of machines) await ready(machine)
+  for (const machine of machines) await machine.configure(machines)
 }
 
 async function startJoining(machine: Machine, id: string, others: Machine[]): Promise<void> {
   machine.id = id
   for (const each of [...others, machine]) await each.configure([...others, machine])
-  await machine.run(command('--join'))
   machine.start()
 }
 
@@ -91,8 +90,8 @@ describe.runIf(['sh', 'curl', 'openssl'].every(isInstalled))("the page's command
       machine.start()
       await ready(machine)
     }
-    // An initial member that starts late may warn of its first vote.
-    for (const { stderr } of machines) expect(stderr).not.toMatch(/Error|\[(?!VOTED_WITHOUT_LOG)/)
+    // A member may have waited for another one that was slow to start.
+    for (const { stderr } of machines) expect(stderr).not.toMatch(/Error|\[(?!BOOTSTRAP_BLOCKED)/)
 
     const renew = command('/renew-tls')
     for (const usage of ['serverAuth', 'clientAuth']) {
@@ -115,11 +114,13 @@ describe.runIf(['sh', 'curl', 'openssl'].every(isInstalled))("the page's command
     // The replacement trusts only the second CA, so it also shows that the renewal worked.
     await c.stop('SIGKILL')
     await c.wipe()
-    c.start()
-    expect(await c.exited).toEqual([1, null])
-    expect(c.stderr).toContain('data/raft is missing')
-    for (const flag of ['--first-start', '--join'])
-      await expect(c.run(command(flag))).rejects.toThrow('this ID has run before')
+    for (let starts = 0; starts < 2; starts++) {
+      c.stderr = ''
+      c.start()
+      expect(await c.exited).toEqual([1, null])
+      expect(c.stderr).toMatch(/lost entries.*replace this member/)
+    }
+    await c.wipe()
     await startJoining(c, 'd', [a, b])
     await onLeader([a, b], command('/replace'))
     for (const line of [
@@ -208,9 +209,14 @@ describe.runIf(['sh', 'curl', 'openssl'].every(isInstalled))("the page's command
     for (const key of ['first', 'moved']) await get(lost, key)
   })
 
-  test('reject an invalid configuration, and create the data only once', LONG, async () => {
+  test('reject an invalid configuration, and name a missing member', LONG, async () => {
     const [a] = (await createSite()).machines
-    const init = command('--first-start')
+    async function expectFailure(error: string): Promise<void> {
+      a.stderr = ''
+      a.start()
+      expect(await a.exited).toEqual([1, null])
+      expect(a.stderr).toContain(error)
+    }
     for (const [members, error] of [
       ['a=10.0.0.1:7000,', 'expected ID=HOST:PORT'],
       ['a=10.0.0.1', 'expected ID=HOST:PORT'],
@@ -220,29 +226,26 @@ describe.runIf(['sh', 'curl', 'openssl'].every(isInstalled))("the page's command
       ['b=10.0.0.2:7000', 'must list ID'],
     ] as const) {
       await a.configure(members)
-      await expect(a.run(init)).rejects.toThrow(error)
+      await expectFailure(error)
     }
     await a.configure()
-    await expect(a.run(init.replace('init', 'member'))).rejects.toThrow('takes no flags')
     expect(existsSync(join(a.cwd, 'data/raft'))).toBe(false)
 
     await symlink('unmounted/raft', join(a.cwd, 'data/raft'))
-    await expect(a.run(init)).rejects.toThrow('mkdir')
+    await expectFailure('data/raft')
     expect(await readlink(join(a.cwd, 'data/raft'))).toBe('unmounted/raft')
     await a.wipe()
 
     await copyFile(join(a.cwd, '../ca-key.pem'), join(a.cwd, 'tls/key.pem'))
-    await expect(a.run(init)).rejects.toThrow('key values mismatch')
+    await expectFailure('key values mismatch')
     await a.certify()
 
-    await a.run(init)
-    for (const again of [init, command('--join')])
-      await expect(a.run(again)).rejects.toThrow('already exists')
+    a.start()
+    await expect.poll(() => a.stderr, PATIENCE).toContain('node a waits for b and c')
+    await a.stop('SIGTERM')
     a.id = 'b'
     await a.configure()
-    a.start()
-    expect(await a.exited).toEqual([1, null])
-    expect(a.stderr).toContain('belongs to node a, not to b')
+    await expectFailure('belongs to node a, not to b')
   })
 
   test('reject mistyped requests, and expose only the metrics', LONG, async () => {

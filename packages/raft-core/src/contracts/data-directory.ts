@@ -62,7 +62,7 @@ export function lostDataError(
   const advice =
     `${REPLACE_ADVICE} if it has run before: start a node with a new id, and call replaceMember on the ` +
     'leader, or move the groups of a host to it. Without a quorum, recover another member instead. ' +
-    'If it has never run, create its data in a separate step that exits, with createIfMissing: true'
+    'If it has never run, start it once with createIfMissing: true'
   const reason = hasFiles ? undefined : 'missing-data'
   return new StorageError('CORRUPT', message, { location, reason, advice })
 }

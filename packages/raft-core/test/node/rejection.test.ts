@@ -226,7 +226,7 @@ test('the error for a missing directory explains both the first start and the re
   expect(lostDataError('data')).toMatchObject({
     code: 'CORRUPT',
     message: expect.stringMatching(
-      /data is missing.*replaceMember.*separate step.*createIfMissing: true/,
+      /data is missing.*replaceMember.*never run.*createIfMissing: true/,
     ),
   })
 })

@@ -32,7 +32,9 @@ export function warnOfNewMembers(
 }
 
 function warnOfMistakes(checked: readonly Peer[], others: readonly Peer[], warn: Warn): void {
-  const advice = 'If that is a mistake, remove it with changeMembership on the leader'
+  const advice =
+    'If that is a mistake, remove it with changeMembership on the leader, or correct the membership ' +
+    'option if the cluster has not formed yet'
   const owners = new Map(others.map(({ id, address }) => [address, id]))
   for (const { id, address } of checked) {
     if (id === '')
