@@ -1,11 +1,11 @@
 import { describe, expect, test } from 'vitest'
 import { Cluster } from './support/cluster.ts'
 import { heartbeat, preVote, requestVote } from './support/messages.ts'
-import { server } from './support/server.ts'
+import { founded, server } from './support/server.ts'
 
 /** Creates a follower that just received a message from b, the leader of term 2. */
 function follower() {
-  const a = server({ term: 2 })
+  const a = founded({ term: 2 })
   a.receive(heartbeat({ from: 'b', term: 2 }))
   return a
 }

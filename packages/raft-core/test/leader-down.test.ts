@@ -201,13 +201,16 @@ describe('newly started nodes', () => {
   })
 
   test('a new node receives the log as soon as the leader connects', () => {
-    const cluster = new Cluster(THREE)
+    const cluster = new Cluster(THREE, { preVote: false })
+    cluster.campaign('a')
+    cluster.deliver(ofType('request-vote'))
+    cluster.deliver(ofType('request-vote-reply'))
     cluster.isolate('c')
-    cluster.elect('a')
+    cluster.stabilize()
     cluster.heal()
     cluster.at('a').input((raft) => raft.peerUp('c'))
     cluster.stabilize()
-    expect(cluster.at('c').raft.commitIndex).toBe(cluster.at('a').raft.commitIndex)
+    expect(cluster.at('c').raft.commitIndex).toBe(2)
   })
 
   const reaches = (a: Server, peer: NodeId): string => {

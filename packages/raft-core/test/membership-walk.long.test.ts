@@ -1,5 +1,5 @@
 import * as fc from 'fast-check'
-import { expect, test } from 'vitest'
+import { describe, expect, test } from 'vitest'
 import type { MembershipChange, NodeId } from '../src/types.ts'
 import { Cluster } from './support/cluster.ts'
 import { Server, type ServerOptions } from './support/server.ts'
@@ -99,11 +99,21 @@ function act(cluster: Cluster, step: Action, count: number): void {
   }
 }
 
+/** Without `add-voter`, a walk rarely gains a voter unless it has learners to promote. */
+function addLearners(cluster: Cluster): void {
+  const changes = spareNodes
+    .slice(0, 3)
+    .map((name) => ({ type: 'add-learner', peer: { id: name, address: name } }) as const)
+  cluster.at('a').input((raft) => raft.changeMembership(changes, null))
+  cluster.stabilize()
+}
+
 function walk(steps: readonly Action[], options: ServerOptions): Cluster {
   const cluster = new Cluster(initialMembers, options)
   for (const [at, spare] of spareNodes.entries())
     cluster.servers.set(spare, new Server({ ...options, id: spare, random: () => 0.35 + at / 7 }))
   cluster.elect('a')
+  if (options.trustsEmptyStorage !== true) addLearners(cluster)
   for (const [count, step] of steps.entries()) {
     act(cluster, step, count)
     cluster.collect()
@@ -133,20 +143,25 @@ function recover(cluster: Cluster): void {
 
 const steps = fc.array(action, { minLength: 30, maxLength: 150, size: 'max' })
 
-test('logs stay consistent and the cluster recovers after random membership changes', () => {
-  fc.assert(
-    fc.property(steps, (taken) => {
-      recover(walk(taken, { maxPromotionLag: 3, minBatchBytes: 0 }))
-    }),
-    { numRuns: 60 },
-  )
-})
+// Only nodes that trust an empty storage accept `add-voter`.
+describe.each([false, true])('trustsEmptyStorage: %s', (trustsEmptyStorage) => {
+  const options = { trustsEmptyStorage, maxPromotionLag: 3, minBatchBytes: 0 }
 
-test('random membership changes are safe without PreVote and CheckQuorum', () => {
-  fc.assert(
-    fc.property(steps, (taken) => {
-      walk(taken, { preVote: false, checkQuorum: false, maxPromotionLag: 3, minBatchBytes: 0 })
-    }),
-    { numRuns: 60 },
-  )
+  test('logs stay consistent and the cluster recovers after random membership changes', () => {
+    fc.assert(
+      fc.property(steps, (taken) => {
+        recover(walk(taken, options))
+      }),
+      { numRuns: 60 },
+    )
+  })
+
+  test('random membership changes are safe without PreVote and CheckQuorum', () => {
+    fc.assert(
+      fc.property(steps, (taken) => {
+        walk(taken, { ...options, preVote: false, checkQuorum: false })
+      }),
+      { numRuns: 60 },
+    )
+  })
 })

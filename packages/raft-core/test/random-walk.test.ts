@@ -1,6 +1,6 @@
 import * as fc from 'fast-check'
 import { expect, test } from 'vitest'
-import { Cluster } from './support/cluster.ts'
+import { Cluster, foundedCluster } from './support/cluster.ts'
 
 const ids = ['a', 'b', 'c'] as const
 const id = fc.constantFrom(...ids)
@@ -101,25 +101,30 @@ function recover(cluster: Cluster): void {
   for (const server of servers) expect(server.state.at(-1)).toBe('the end')
 }
 
-test('logs stay consistent and the cluster recovers after random network, disk and clock faults', () => {
-  fc.assert(
-    fc.property(
-      fc.array(action, { minLength: 20, maxLength: 200, size: 'max' }),
-      fc.boolean(),
-      (steps, careful) => {
-        const options = { preVote: careful, checkQuorum: careful, minBatchBytes: 0 }
-        const cluster = new Cluster(ids, {
-          ...options,
-          maxInflightMessages: 3,
-          maxWindowBytes: 300,
-        })
-        for (const [count, step] of steps.entries()) {
-          act(cluster, step, count)
-          cluster.collect()
-        }
-        recover(cluster)
-      },
-    ),
-    { numRuns: 30 },
-  )
-})
+test.each(['founded', 'new'])(
+  'logs stay consistent and a %s cluster recovers after random network, disk and clock faults',
+  (kind) => {
+    fc.assert(
+      fc.property(
+        fc.array(action, { minLength: 20, maxLength: 200, size: 'max' }),
+        fc.boolean(),
+        (steps, careful) => {
+          const options = {
+            preVote: careful,
+            checkQuorum: careful,
+            minBatchBytes: 0,
+            maxInflightMessages: 3,
+            maxWindowBytes: 300,
+          }
+          const cluster = kind === 'new' ? new Cluster(ids, options) : foundedCluster(ids, options)
+          for (const [count, step] of steps.entries()) {
+            act(cluster, step, count)
+            cluster.collect()
+          }
+          recover(cluster)
+        },
+      ),
+      { numRuns: 30 },
+    )
+  },
+)

@@ -40,8 +40,8 @@ const messages: Record<Type, (term: Term) => Message> = {
   'request-vote': (term) => requestVote({ from: 'b', term, last: [4, 9] }),
   'request-vote-reply': (term) => vote({ from: 'b', term }),
   'append-entries': (term) =>
-    appendEntries({ from: 'b', term, prev: [1, 1], entries: commands(2, 4) }),
-  'append-entries-reply': (term) => accepted({ from: 'b', term, index: 2 }),
+    appendEntries({ from: 'b', term, prev: [1, 2], entries: commands(3, 4) }),
+  'append-entries-reply': (term) => accepted({ from: 'b', term, index: 3 }),
   commit: (term) => commit({ from: 'b', term, commit: 1 }),
   heartbeat: (term) => heartbeat({ from: 'b', term }),
   'heartbeat-reply': (term) => heartbeatReply({ from: 'b', term }),
@@ -56,7 +56,7 @@ const messages: Record<Type, (term: Term) => Message> = {
 
 /** Creates a node with the given role, in term 5 of a three-node cluster. */
 function inRole(role: Role): Server {
-  const a = server({ term: role === 'follower' || role === 'pre-candidate' ? 5 : 4 })
+  const a = server({ term: role === 'follower' || role === 'pre-candidate' ? 5 : 4, terms: [1] })
   if (role === 'leader') a.lead()
   if (role === 'candidate' || role === 'pre-candidate') a.input((raft) => raft.campaign())
   if (role === 'candidate') a.receive(preVoteReply({ from: 'c', term: 4 }))
@@ -78,7 +78,7 @@ function outcome(role: Role, type: Type, term: Term): string {
   if (a.raft.role !== role || a.raft.term !== 5) words.push(`${a.raft.role} of ${a.raft.term}`)
   if (a.raft.leader !== null && a.raft.leader !== 'a') words.push(`follows ${a.raft.leader}`)
   if (a.raft.role === 'follower' && a.raft.lastIndex > lastIndex) words.push('appends')
-  if (role === 'leader' && a.raft.commitIndex > 1) words.push('commits')
+  if (role === 'leader' && a.raft.commitIndex > 2) words.push('commits')
   if (a.raft.isRemoved) words.push('is removed')
   if (a.reads.length > 0) words.push('settles the read')
   for (const message of left)

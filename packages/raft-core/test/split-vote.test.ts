@@ -1,8 +1,8 @@
 import { expect, test } from 'vitest'
-import { Cluster } from './support/cluster.ts'
+import { foundedCluster } from './support/cluster.ts'
 
 test('a split vote does not repeat even if both candidates draw the same random timeout', () => {
-  const cluster = new Cluster(['a', 'b', 'c'], { random: () => 0.5 })
+  const cluster = foundedCluster(['a', 'b', 'c'], { random: () => 0.5 })
   cluster.crash('c')
   cluster.tick(30)
   const { role, term } = cluster.at('a').raft
@@ -10,7 +10,7 @@ test('a split vote does not repeat even if both candidates draw the same random 
 })
 
 test('a three-way split vote is resolved in the next term', () => {
-  const cluster = new Cluster(['a', 'b', 'c'], { random: () => 0.5 })
+  const cluster = foundedCluster(['a', 'b', 'c'], { random: () => 0.5 })
   cluster.tick(30)
   const { role, term } = cluster.at('a').raft
   expect([role, term]).toEqual(['leader', 3])

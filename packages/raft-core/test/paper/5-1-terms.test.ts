@@ -15,13 +15,13 @@ import {
   timeoutNow,
   vote,
 } from '../support/messages.ts'
-import { type Server, server } from '../support/server.ts'
+import { founded, type Server, server } from '../support/server.ts'
 
 const way = { from: 'b', term: 5 }
 const newer: readonly Message[] = [
-  preVote({ ...way, last: [1, 1] }),
+  preVote({ ...way, last: [1, 2] }),
   preVoteReply(way, false),
-  requestVote({ ...way, last: [1, 1], transfer: true }),
+  requestVote({ ...way, last: [1, 2], transfer: true }),
   vote(way, false),
   appendEntries({ ...way, prev: [1, 1] }),
   accepted({ ...way, index: 1 }),
@@ -33,7 +33,7 @@ const newer: readonly Message[] = [
 ]
 
 function inRole(role: string): Server {
-  const a = server({ term: 1 })
+  const a = founded()
   if (role === 'leader') a.lead()
   if (role === 'pre-candidate' || role === 'candidate') a.input((raft) => raft.campaign())
   if (role === 'candidate') a.receive(preVoteReply({ from: 'b', term: 1 }))
@@ -74,7 +74,7 @@ describe('§5.1 terms', () => {
   })
 
   test('a leader keeps its vote when it steps down within the same term', () => {
-    const a = server()
+    const a = founded()
     a.lead()
     const { term } = a.raft
     a.tick(20)
@@ -89,7 +89,7 @@ describe('§5.1 terms', () => {
   })
 
   test('a server rejects a request with a stale term and replies with its current term', () => {
-    const a = server({ term: 4 })
+    const a = founded({ term: 4 })
     const [append] = a.receive(appendEntries({ from: 'b', term: 3, prev: [1, 1] }))
     expect(append).toMatchObject({ type: 'append-entries-reply', accepted: false, term: 4 })
     const [ballot] = a.receive(requestVote({ from: 'b', term: 3, last: [9, 9] }))
@@ -99,11 +99,11 @@ describe('§5.1 terms', () => {
   })
 
   test('a server ignores replies and TimeoutNow messages from an earlier term', () => {
-    const a = server({ term: 4 })
+    const a = founded({ term: 4 })
     a.lead()
     const before = a.raft.commitIndex
     const late = { from: 'b', term: 4 }
-    expect(a.receive(accepted({ ...late, index: 2 }), vote(late), timeoutNow(late))).toEqual([])
+    expect(a.receive(accepted({ ...late, index: 3 }), vote(late), timeoutNow(late))).toEqual([])
     expect(a.raft.commitIndex).toBe(before)
     expect(a.raft.role).toBe('leader')
     expect(a.ignored.slice(-3)).toEqual(Array(3).fill('its term is over'))

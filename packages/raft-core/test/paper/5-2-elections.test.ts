@@ -1,15 +1,15 @@
 import * as fc from 'fast-check'
 import { describe, expect, test } from 'vitest'
 import type { NodeId } from '../../src/types.ts'
-import { Cluster, from, ofType, to } from '../support/cluster.ts'
+import { Cluster, foundedCluster, from, ofType, to } from '../support/cluster.ts'
 import { appendEntries, heartbeat, only, requestVote, vote, voters } from '../support/messages.ts'
-import { type Server, server } from '../support/server.ts'
+import { founded, type Server, server } from '../support/server.ts'
 import { share } from '../support/share.ts'
 
 const plain = { preVote: false, checkQuorum: false }
 
 function candidate(members: readonly NodeId[] = ['a', 'b', 'c']): Server {
-  const a = server({ members: voters(...members) }, plain)
+  const a = founded({ members: voters(...members) }, plain)
   a.tick(10)
   expect(a.raft.role).toBe('candidate')
   return a
@@ -55,7 +55,7 @@ describe('§5.2 elections', () => {
     'a candidate needs a majority to win (servers: %i, votes from peers: %i, expected role: %s)',
     (size, others, role) => {
       const members = ['a', 'b', 'c', 'd', 'e'].slice(0, size)
-      const a = server({ members: voters(...members) }, plain)
+      const a = founded({ members: voters(...members) }, plain)
       a.tick(10)
       for (const id of members.slice(1, others + 1)) a.receive(vote({ from: id, term: 2 }))
       expect(a.raft.role).toBe(role)
@@ -76,21 +76,21 @@ describe('§5.2 elections', () => {
   })
 
   test('a server votes for at most one candidate in a term, first-come-first-served', () => {
-    const a = server({}, plain)
-    expect(a.receive(requestVote({ from: 'b', term: 2, last: [1, 1] }))).toMatchObject([
+    const a = founded({}, plain)
+    expect(a.receive(requestVote({ from: 'b', term: 2, last: [1, 2] }))).toMatchObject([
       { granted: true },
     ])
     expect(a.receive(requestVote({ from: 'c', term: 2, last: [9, 9] }))).toMatchObject([
       { granted: false },
     ])
-    expect(a.receive(requestVote({ from: 'b', term: 2, last: [1, 1] }))).toMatchObject([
+    expect(a.receive(requestVote({ from: 'b', term: 2, last: [1, 2] }))).toMatchObject([
       { granted: true },
     ])
   })
 
   test('a server persists its vote before replying', () => {
-    const a = server({}, { ...plain, slowDisk: true })
-    expect(a.receive(requestVote({ from: 'b', term: 2, last: [1, 1] }))).toEqual([])
+    const a = founded({}, { ...plain, slowDisk: true })
+    expect(a.receive(requestVote({ from: 'b', term: 2, last: [1, 2] }))).toEqual([])
     expect(a.persist()).toMatchObject([{ to: 'b', granted: true }])
     a.crash()
     a.receive(requestVote({ from: 'c', term: 2, last: [9, 9] }))
@@ -102,22 +102,22 @@ describe('§5.2 elections', () => {
   })
 
   test('a vote is not sent if the server crashes before persisting it', () => {
-    const a = server({}, { ...plain, slowDisk: true })
-    expect(a.receive(requestVote({ from: 'b', term: 2, last: [1, 1] }))).toEqual([])
+    const a = founded({}, { ...plain, slowDisk: true })
+    expect(a.receive(requestVote({ from: 'b', term: 2, last: [1, 2] }))).toEqual([])
     a.crash()
     a.slowDisk = false
-    expect(a.receive(requestVote({ from: 'c', term: 2, last: [1, 1] }))).toMatchObject([
+    expect(a.receive(requestVote({ from: 'c', term: 2, last: [1, 2] }))).toMatchObject([
       { granted: true },
     ])
   })
 
   test('a vote request resets the election timer only if the vote is granted', () => {
-    const a = server({ terms: [1] }, plain)
+    const a = server({ terms: [1, 1] }, plain)
     a.tick(9)
-    a.receive(requestVote({ from: 'b', term: 2, last: [1, 2] }))
+    a.receive(requestVote({ from: 'b', term: 2, last: [1, 3] }))
     a.tick(9)
     expect(a.raft.role).toBe('follower')
-    a.receive(requestVote({ from: 'c', term: 3, last: [1, 1] }))
+    a.receive(requestVote({ from: 'c', term: 3, last: [1, 2] }))
     a.tick(1)
     expect(a.raft.role).toBe('candidate')
   })
@@ -199,7 +199,7 @@ describe('§5.2 elections', () => {
 
   test('a split vote is resolved by the server that times out first', () => {
     const spread: Record<NodeId, number> = { a: 0, b: 0, c: 0.5, d: 0.9 }
-    const cluster = new Cluster(['a', 'b', 'c', 'd'], (id) => ({
+    const cluster = foundedCluster(['a', 'b', 'c', 'd'], (id) => ({
       ...plain,
       random: () => spread[id] as number,
     }))

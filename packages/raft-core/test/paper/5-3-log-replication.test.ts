@@ -71,7 +71,7 @@ describe('§5.3 log replication: the leader', () => {
   test('committing an entry commits all preceding entries, including those from earlier terms', () => {
     const a = server({ terms: [1, 2, 2] })
     a.lead()
-    expect(a.raft.commitIndex).toBe(1)
+    expect(a.raft.commitIndex).toBe(2)
     a.receive(accepted({ from: 'b', term: 3, index: 5 }))
     expect(a.raft.commitIndex).toBe(5)
     expect(a.state).toEqual(['1/2', '2/3', '2/4'])
@@ -79,9 +79,8 @@ describe('§5.3 log replication: the leader', () => {
 
   test('the leader counts itself towards the quorum only after persisting the entry', () => {
     const a = server()
-    a.lead()
+    a.found()
     a.slowDisk = true
-    a.receive(accepted({ from: 'b', term: 2, index: 2 }))
     a.propose('x')
     a.receive(accepted({ from: 'b', term: 2, index: 3 }))
     expect(a.raft.commitIndex).toBe(2)
@@ -91,7 +90,7 @@ describe('§5.3 log replication: the leader', () => {
 
   test('the leader applies a committed entry only after persisting it locally', () => {
     const a = server()
-    a.lead()
+    a.found()
     a.slowDisk = true
     a.propose('x')
     a.receive(
@@ -222,7 +221,7 @@ describe('§5.3 log replication: the follower', () => {
     [[3, 3], false],
     [[2, 4], false],
   ])('accepts AppendEntries only if prevLog matches (prevLog: %j, accepted: %s)', (prev, taken) => {
-    const a = server({ term: 4, terms: [1, 2] })
+    const a = server({ term: 4, terms: [1, 2], commit: 1 })
     const [reply] = a.receive(appendEntries({ from: 'b', term: 4, prev }))
     expect(reply).toMatchObject({ accepted: taken, index: taken ? Math.max(1, prev[1]) : prev[1] })
   })
@@ -250,7 +249,7 @@ describe('§5.3 log replication: the follower', () => {
   ])(
     'merges new entries into its log (prevLog: %j, new terms: %j, resulting terms: %j)',
     (prev, terms, log) => {
-      const a = server({ term: 4, terms: [1, 2] })
+      const a = server({ term: 4, terms: [1, 2], commit: 1 })
       const entries = commands(prev[1] + 1, ...terms)
       const [reply] = a.receive(appendEntries({ from: 'b', term: 4, prev, entries }))
       expect(reply).toMatchObject({ accepted: true, index: prev[1] + terms.length })
@@ -267,7 +266,7 @@ describe('§5.3 log replication: the follower', () => {
   ])(
     'commits up to the minimum of leaderCommit (%i) and the last new index (%i)',
     (commit, last, expected) => {
-      const a = server({ term: 2, terms: [2, 2] })
+      const a = server({ term: 2, terms: [2, 2], commit: 1 })
       const entries = last === 4 ? commands(4, 2) : []
       a.receive(appendEntries({ from: 'b', term: 2, prev: [2, 3], entries, commit }))
       expect(a.raft.commitIndex).toBe(expected)

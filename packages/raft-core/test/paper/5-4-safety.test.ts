@@ -1,5 +1,5 @@
 import { describe, expect, test } from 'vitest'
-import { Cluster, from, to } from '../support/cluster.ts'
+import { type Cluster, foundedCluster, from, to } from '../support/cluster.ts'
 import {
   accepted,
   appendEntries,
@@ -7,9 +7,8 @@ import {
   commands,
   preVote,
   requestVote,
-  voters,
 } from '../support/messages.ts'
-import { diskWith, server } from '../support/server.ts'
+import { founded, server } from '../support/server.ts'
 
 const plain = { preVote: false, checkQuorum: false }
 
@@ -18,7 +17,7 @@ describe('§5.4.1 election restriction', () => {
   const ballots: readonly (readonly [At, boolean])[] = [
     [[3, 4], true],
     [[3, 5], true],
-    [[4, 1], true],
+    [[4, 2], true],
     [[4, 4], true],
     [[3, 3], false],
     [[2, 9], false],
@@ -61,10 +60,10 @@ describe('§5.4.1 election restriction', () => {
   })
 
   test('a voter includes unpersisted entries when comparing logs', () => {
-    const a = server({}, { ...plain, slowDisk: true })
-    const entries = commands(2, 1)
-    a.receive(appendEntries({ from: 'b', term: 1, prev: [1, 1], entries }))
-    a.receive(requestVote({ from: 'c', term: 2, last: [1, 1] }))
+    const a = founded({}, { ...plain, slowDisk: true })
+    const entries = commands(3, 1)
+    a.receive(appendEntries({ from: 'b', term: 1, prev: [1, 2], entries }))
+    a.receive(requestVote({ from: 'c', term: 2, last: [1, 2] }))
     a.persist()
     expect(a.persist()).toMatchObject([{ type: 'request-vote-reply', granted: false }])
   })
@@ -79,7 +78,7 @@ describe('§5.4.2 committing entries from previous terms', () => {
       accepted({ from: 'b', term: 3, index: 3 }),
       accepted({ from: 'c', term: 3, index: 3 }),
     )
-    expect(a.raft.commitIndex).toBe(1)
+    expect(a.raft.commitIndex).toBe(2)
     a.receive(accepted({ from: 'b', term: 3, index: 4 }))
     expect(a.raft.commitIndex).toBe(4)
   })
@@ -88,23 +87,23 @@ describe('§5.4.2 committing entries from previous terms', () => {
 describe('Figure 8', () => {
   const ids = ['s1', 's2', 's3', 's4', 's5']
 
-  /** Reproduces Figure 8 of the Raft paper up to step (c), where s1 becomes leader of term 4. */
+  /**
+   * Reproduces Figure 8 of the Raft paper up to step (c), where s1 becomes leader of term 4. The entry
+   * with the cluster id raises the figure's indexes by one.
+   */
   function untilC(): Cluster {
-    const cluster = new Cluster(ids, () => ({
-      ...plain,
-      disk: diskWith({ term: 1, members: voters(...ids) }),
-    }))
+    const cluster = foundedCluster(ids, plain)
     // (a) s1 is the leader in term 2, and replicates an entry only to s2.
     win(cluster, 's1', ['s2', 's3', 's4', 's5'])
     cluster.deliver((message) => from('s1')(message) && to('s2')(message))
     cluster.drop()
-    expect(cluster.at('s2').terms).toEqual([1, 2])
+    expect(cluster.at('s2').terms).toEqual([1, 1, 2])
     // (b) s1 crashes. s5 is elected in term 3 with votes from s3 and s4, and appends a different
     // entry.
     cluster.crash('s1')
     win(cluster, 's5', ['s3', 's4'])
     cluster.drop()
-    expect(cluster.at('s5').terms).toEqual([1, 3])
+    expect(cluster.at('s5').terms).toEqual([1, 1, 3])
     // (c) s5 crashes. s1 restarts and is elected in term 4.
     cluster.crash('s5')
     cluster.restart('s1')
@@ -115,7 +114,8 @@ describe('Figure 8', () => {
 
   /** Elects node `id` without letting it replicate any entries. */
   function win(cluster: Cluster, id: string, electors: readonly string[]): void {
-    while (cluster.at(id).raft.role !== 'leader') {
+    for (let attempt = 0; cluster.at(id).raft.role !== 'leader'; attempt++) {
+      expect(attempt).toBeLessThan(5)
       cluster.campaign(id)
       cluster.deliver((message) => message.type === 'request-vote' && electors.includes(message.to))
       cluster.deliver((message) => message.type === 'request-vote-reply')
@@ -127,14 +127,14 @@ describe('Figure 8', () => {
     const { raft } = cluster.at('s1')
     for (const peer of ['s2', 's3']) {
       cluster.drop((message) => to(peer)(message))
-      const reply = accepted({ from: peer, to: 's1', term: 4, index: 2 })
-      const [entry] = cluster.at('s1').disk.entries.slice(1)
+      const reply = accepted({ from: peer, to: 's1', term: 4, index: 3 })
+      const [entry] = cluster.at('s1').disk.entries.slice(2)
       cluster.at(peer).receive({
         type: 'append-entries',
         from: 's1',
         to: peer,
         term: 4,
-        prevLog: { term: 1, index: 1 },
+        prevLog: { term: 1, index: 2 },
         entries: [entry!],
         commitIndex: raft.commitIndex,
         round: 0,
@@ -146,8 +146,8 @@ describe('Figure 8', () => {
   test('(c) an entry from an earlier term stays uncommitted even when a majority stores it', () => {
     const cluster = untilC()
     replicateTheOldEntry(cluster)
-    expect(cluster.at('s3').terms).toEqual([1, 2])
-    expect(cluster.at('s1').raft.commitIndex).toBe(1)
+    expect(cluster.at('s3').terms).toEqual([1, 1, 2])
+    expect(cluster.at('s1').raft.commitIndex).toBe(2)
   })
 
   test('(d) a later leader may overwrite the uncommitted term 2 entry', () => {
@@ -159,7 +159,7 @@ describe('Figure 8', () => {
     win(cluster, 's5', ['s2', 's3', 's4'])
     cluster.stabilize()
     for (const id of ['s2', 's3', 's4', 's5'])
-      expect(cluster.at(id).terms.slice(0, 2)).toEqual([1, 3])
+      expect(cluster.at(id).terms.slice(0, 3)).toEqual([1, 1, 3])
     cluster.restart('s1')
     cluster.tick(2)
     expect(cluster.at('s1').terms).toEqual(cluster.at('s5').terms)
@@ -170,8 +170,8 @@ describe('Figure 8', () => {
     cluster.deliver((message) => to('s2', 's3')(message))
     for (let i = 0; i < 8; i++)
       cluster.deliver((message) => !from('s4')(message) && !to('s4')(message))
-    expect(cluster.at('s1').raft.commitIndex).toBe(3)
-    expect(cluster.at('s3').terms).toEqual([1, 2, 4])
+    expect(cluster.at('s1').raft.commitIndex).toBe(4)
+    expect(cluster.at('s3').terms).toEqual([1, 1, 2, 4])
     cluster.crash('s1')
     cluster.drop()
     cluster.restart('s5')
@@ -183,6 +183,6 @@ describe('Figure 8', () => {
     cluster.campaign('s2')
     cluster.stabilize()
     expect(cluster.at('s2').raft.role).toBe('leader')
-    expect(cluster.at('s5').terms.slice(0, 3)).toEqual([1, 2, 4])
+    expect(cluster.at('s5').terms.slice(0, 4)).toEqual([1, 1, 2, 4])
   })
 })

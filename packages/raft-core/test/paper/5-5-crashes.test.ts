@@ -60,7 +60,7 @@ describe('§5.5 follower and candidate crashes', () => {
 
   test('a server with an empty log keeps its vote if it restarts with a membership', () => {
     const a = new Server()
-    a.receive(requestVote({ from: 'b', term: 5, last: [2, 2] }))
+    a.receive(requestVote({ from: 'b', term: 5, last: [1, 1] }))
     const again = new Server({ disk: a.disk, membership: voters('a', 'b', 'c') })
     expect(again.disk.hardState).toMatchObject({ term: 5, votedFor: 'b' })
   })

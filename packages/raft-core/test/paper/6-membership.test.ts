@@ -14,19 +14,21 @@ import {
   vote,
   voters,
 } from '../support/messages.ts'
-import { Server, server, type ServerOptions } from '../support/server.ts'
+import { leader, withLearners } from '../support/roles.ts'
+import { founded, Server, server, type ServerOptions } from '../support/server.ts'
 
-const addVoter = (id: NodeId): MembershipChange => ({
-  type: 'add-voter',
+const addLearner = (id: NodeId): MembershipChange => ({
+  type: 'add-learner',
   peer: { id, address: `at-${id}` },
 })
+const promote = (id: NodeId): MembershipChange => ({ type: 'promote-learner', id })
 const remove = (id: NodeId): MembershipChange => ({ type: 'remove', id })
 
 /**
  * A change from {a, b, c} to {a, d, e}. It needs joint consensus, because the old majority {b, c}
  * and the new majority {d, e} do not overlap.
  */
-const replaceTwo = [remove('b'), remove('c'), addVoter('d'), addVoter('e')]
+const replaceTwo = [remove('b'), remove('c'), promote('d'), promote('e')]
 
 const joint = (incoming: readonly NodeId[], outgoing: readonly NodeId[]): Membership => ({
   ...voters(...new Set([...incoming, ...outgoing])),
@@ -54,14 +56,20 @@ function change(cluster: Cluster, id: NodeId, changes: readonly MembershipChange
   cluster.collect()
 }
 
+/** Like `led`, but d and e are learners that have caught up. Their membership entry is at index 3. */
+function ledWithLearners(options: ServerOptions = {}): Cluster {
+  const cluster = led(options)
+  change(cluster, 'a', [addLearner('d'), addLearner('e')])
+  cluster.stabilize()
+  return cluster
+}
+
 /**
  * Creates a leader in term 2 that is in joint consensus between {a, b, c} and {a, d, e}. The
  * membership entry is at index 3.
  */
-function inJoint(options: Parameters<typeof server>[1] = {}): Server {
-  const a = server({}, options)
-  a.lead()
-  a.receive(accepted({ from: 'b', term: 2, index: 2 }))
+function inJoint(options: ServerOptions = {}): Server {
+  const a = leader(options, withLearners('d', 'e'))
   expect(a.raft.commitIndex).toBe(2)
   a.input((raft) => raft.changeMembership(replaceTwo, null))
   expect(halves(a.raft.membership)).toEqual(['ade', 'abc'])
@@ -70,7 +78,7 @@ function inJoint(options: Parameters<typeof server>[1] = {}): Server {
 
 describe('§6 joint consensus combines both memberships', () => {
   test('entries are replicated to all servers in both memberships', () => {
-    const cluster = led()
+    const cluster = ledWithLearners()
     change(cluster, 'a', replaceTwo)
     cluster.drop()
     cluster.propose('a', 'x')
@@ -82,7 +90,7 @@ describe('§6 joint consensus combines both memberships', () => {
     'both old and new voters can be elected during joint consensus (candidate: %s)',
     (successor) => {
       const members = joint(['a', 'd', 'e'], ['a', 'b', 'c'])
-      const candidate = new Server({ id: successor, membership: members, preVote: false })
+      const candidate = founded({ members }, { id: successor, preVote: false })
       candidate.tick(10)
       for (const id of ['a', 'b', 'c', 'd', 'e'])
         if (id !== successor) candidate.receive(vote({ from: id, to: successor, term: 2 }))
@@ -114,7 +122,7 @@ describe('§6 joint consensus combines both memberships', () => {
   ] as const)(
     'an election needs a majority of both old and new voters (votes from: %j, expected role: %s)',
     (others, role) => {
-      const a = new Server({ membership: joint(['a', 'd', 'e'], ['a', 'b', 'c']), preVote: false })
+      const a = founded({ members: joint(['a', 'd', 'e'], ['a', 'b', 'c']) }, { preVote: false })
       a.tick(10)
       for (const id of others) a.receive(vote({ from: id, term: 2 }))
       expect(a.raft.role).toBe(role)
@@ -122,7 +130,7 @@ describe('§6 joint consensus combines both memberships', () => {
   )
 
   test('a candidate loses if a majority of either the old or the new voters rejects it', () => {
-    const a = new Server({ membership: joint(['a', 'd', 'e'], ['a', 'b', 'c']), preVote: false })
+    const a = founded({ members: joint(['a', 'd', 'e'], ['a', 'b', 'c']) }, { preVote: false })
     a.tick(10)
     a.receive(vote({ from: 'b', term: 2 }), vote({ from: 'c', term: 2 }))
     a.receive(vote({ from: 'd', term: 2 }, false))
@@ -132,7 +140,7 @@ describe('§6 joint consensus combines both memberships', () => {
   })
 
   test('a pre-vote needs a majority of both the old and the new voters', () => {
-    const a = new Server({ membership: joint(['a', 'd', 'e'], ['a', 'b', 'c']) })
+    const a = founded({ members: joint(['a', 'd', 'e'], ['a', 'b', 'c']) })
     a.tick(20)
     a.receive(preVoteReply({ from: 'b', term: 1 }), preVoteReply({ from: 'c', term: 1 }))
     expect(a.raft.role).toBe('pre-candidate')
@@ -213,21 +221,21 @@ describe('§6 memberships in the log', () => {
   })
 
   test('a new leader completes joint consensus only after it has committed an entry from its term', () => {
-    const a = new Server({ membership: joint(['a', 'd', 'e'], ['a', 'b', 'c']), preVote: false })
+    const a = founded({ members: joint(['a', 'd', 'e'], ['a', 'b', 'c']) }, { preVote: false })
     a.tick(10)
     a.receive(vote({ from: 'b', term: 2 }), vote({ from: 'd', term: 2 }))
     expect(a.raft.role).toBe('leader')
     expect(a.raft.membershipIndex).toBeLessThanOrEqual(a.raft.commitIndex)
     a.tick()
-    a.receive(accepted({ from: 'b', term: 2, index: 2 }))
-    expect([a.raft.lastIndex, ...halves(a.raft.membership)]).toEqual([2, 'ade', 'abc'])
-    a.receive(accepted({ from: 'd', term: 2, index: 2 }))
-    expect(a.raft.commitIndex).toBe(2)
-    expect([a.raft.lastIndex, ...halves(a.raft.membership)]).toEqual([3, 'ade', ''])
+    a.receive(accepted({ from: 'b', term: 2, index: 3 }))
+    expect([a.raft.lastIndex, ...halves(a.raft.membership)]).toEqual([3, 'ade', 'abc'])
+    a.receive(accepted({ from: 'd', term: 2, index: 3 }))
+    expect(a.raft.commitIndex).toBe(3)
+    expect([a.raft.lastIndex, ...halves(a.raft.membership)]).toEqual([4, 'ade', ''])
   })
 
   test('the old voters can elect a leader if they never received the membership change', () => {
-    const cluster = led({ preVote: false, checkQuorum: false })
+    const cluster = ledWithLearners({ preVote: false, checkQuorum: false })
     cluster.cut(['a', 'b'], ['a', 'c'])
     change(cluster, 'a', replaceTwo)
     cluster.stabilize()
@@ -239,7 +247,7 @@ describe('§6 memberships in the log', () => {
   })
 
   test('a candidate in joint consensus needs a majority of both the old and the new voters', () => {
-    const cluster = led({ preVote: false, checkQuorum: false })
+    const cluster = ledWithLearners({ preVote: false, checkQuorum: false })
     cluster.cut(['a', 'b'], ['a', 'c'])
     change(cluster, 'a', replaceTwo)
     cluster.stabilize()
@@ -257,16 +265,16 @@ describe('§6 memberships in the log', () => {
   })
 
   test('a server that is missing the committed joint configuration cannot be elected', () => {
-    const cluster = led({ preVote: false, checkQuorum: false })
+    const cluster = ledWithLearners({ preVote: false, checkQuorum: false })
     cluster.cut(['a', 'c'])
     change(cluster, 'a', replaceTwo)
     cluster.deliver(to('b', 'd'))
     for (let round = 0; round < 8; round++) {
       cluster.drop(to('c', 'e'))
       cluster.deliver()
-      if (cluster.at('a').raft.commitIndex >= 3) break
+      if (cluster.at('a').raft.commitIndex >= 4) break
     }
-    expect(cluster.at('a').raft.commitIndex).toBeGreaterThanOrEqual(3)
+    expect(cluster.at('a').raft.commitIndex).toBeGreaterThanOrEqual(4)
     cluster.crash('a')
     cluster.drop()
     cluster.campaign('c')
@@ -312,7 +320,7 @@ describe('§6 memberships in the log', () => {
   })
 
   test('old servers can be shut down once the new membership commits', () => {
-    const cluster = led()
+    const cluster = ledWithLearners()
     change(cluster, 'a', replaceTwo)
     cluster.stabilize()
     cluster.crash('b', 'c')
@@ -325,7 +333,7 @@ describe('§6 memberships in the log', () => {
   })
 
   test('the cluster serves client requests throughout a membership change', () => {
-    const cluster = led()
+    const cluster = ledWithLearners()
     change(cluster, 'a', replaceTwo)
     for (let count = 0; count < 6; count++) {
       cluster.propose('a', `${count}`)
@@ -347,8 +355,7 @@ describe('§6 new servers', () => {
 
   test('learners do not count towards commits, reads or CheckQuorum', () => {
     const a = server()
-    a.lead()
-    a.receive(accepted({ from: 'b', term: 2, index: 2 }))
+    a.found()
     const learner: MembershipChange = { type: 'add-learner', peer: { id: 'd', address: '' } }
     a.input((raft) => raft.changeMembership([learner], null))
     a.receive(accepted({ from: 'd', term: 2, index: 3 }))
@@ -366,7 +373,7 @@ describe('§6 new servers', () => {
 
   test('learners do not count in elections', () => {
     const members: Membership = { ...voters('a', 'b', 'c', 'd'), voters: ['a', 'b', 'c'] }
-    const a = new Server({ membership: { ...members, learners: ['d'] }, preVote: false })
+    const a = founded({ members: { ...members, learners: ['d'] } }, { preVote: false })
     expect(only(a.tick(20), 'request-vote').map((message) => message.to)).not.toContain('d')
     a.receive(vote({ from: 'd', term: a.raft.term }))
     expect(a.raft.role).toBe('candidate')
@@ -379,19 +386,17 @@ describe('§6 new servers', () => {
     const learner: MembershipChange = { type: 'add-learner', peer: { id: 'd', address: '' } }
     a.input((raft) => raft.changeMembership([learner], null))
     a.receive(accepted({ from: 'b', term: 2, index: 7 }))
-    const promote = () =>
-      a.input((raft) => raft.changeMembership([{ type: 'promote-learner', id: 'd' }], null))
-    expect(promote()).toMatchObject({ refused: 'invalid' })
+    const promoteD = () => a.input((raft) => raft.changeMembership([promote('d')], null))
+    expect(promoteD()).toMatchObject({ refused: 'invalid' })
     a.receive(accepted({ from: 'd', term: 2, index: 5 }))
-    expect(promote()).toMatchObject({ refused: 'invalid' })
+    expect(promoteD()).toMatchObject({ refused: 'invalid' })
     a.receive(accepted({ from: 'd', term: 2, index: 6 }))
-    expect(promote()).toEqual({ index: 8 })
+    expect(promoteD()).toEqual({ index: 8 })
   })
 
   test('an inactive learner is not promoted, even if its log was up to date', () => {
     const a = server()
-    a.lead()
-    a.receive(accepted({ from: 'b', term: 2, index: 2 }))
+    a.found()
     const learner: MembershipChange = { type: 'add-learner', peer: { id: 'd', address: '' } }
     a.input((raft) => raft.changeMembership([learner], null))
     a.receive(
@@ -468,7 +473,7 @@ describe('§6 a leader that is not part of the new membership', () => {
 
 describe('§6 removed servers', () => {
   test('a server ignores vote requests while it has an active leader', () => {
-    const a = server({}, { random: () => 0.9 })
+    const a = founded({}, { random: () => 0.9 })
     a.receive(heartbeat({ from: 'b', term: 2 }))
     a.tick(9)
     expect(a.receive(requestVote({ from: 'x', term: 9, last: [9, 9] }))).toEqual([])
@@ -514,8 +519,7 @@ describe('§6 removed servers', () => {
 
   test('late replies from a removed server are ignored', () => {
     const a = server()
-    a.lead()
-    a.receive(accepted({ from: 'b', term: 2, index: 2 }))
+    a.found()
     a.input((raft) => raft.changeMembership([remove('c')], null))
     a.receive(accepted({ from: 'c', term: 2, index: 3 }))
     expect(a.raft.commitIndex).toBe(2)
@@ -531,8 +535,7 @@ describe('§6 removed servers', () => {
 
   test('removing an unresponsive voter unblocks pending reads', () => {
     const a = server({ members: voters('a', 'b') })
-    a.lead()
-    a.receive(accepted({ from: 'b', term: 2, index: 2 }))
+    a.found()
     a.readIndex(1)
     expect(a.reads).toEqual([])
     a.input((raft) => raft.changeMembership([remove('b')], null))

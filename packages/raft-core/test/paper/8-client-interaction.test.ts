@@ -13,14 +13,14 @@ describe('§8 client interaction', () => {
   })
 
   test('a new leader commits a no-op entry to establish the commit index', () => {
-    const a = server({ terms: [1] })
+    const a = server({ terms: [1, 1] })
     const [first] = only(a.lead(), 'append-entries')
-    expect(first?.entries).toEqual([{ index: 3, term: 2, type: 'no-op', data: new Uint8Array(0) }])
-    expect(a.raft.commitIndex).toBe(1)
-    a.receive(accepted({ from: 'b', term: 2, index: 3 }))
-    expect(a.raft.commitIndex).toBe(3)
+    expect(first?.entries).toEqual([{ index: 4, term: 2, type: 'no-op', data: new Uint8Array(0) }])
+    expect(a.raft.commitIndex).toBe(2)
+    a.receive(accepted({ from: 'b', term: 2, index: 4 }))
+    expect(a.raft.commitIndex).toBe(4)
     // The no-op is not passed to the state machine.
-    expect(a.state).toEqual(['1/2'])
+    expect(a.state).toEqual(['1/2', '1/3'])
   })
 
   test('followers track the current leader', () => {
@@ -31,7 +31,7 @@ describe('§8 client interaction', () => {
 
   test('propose() appends commands in order and returns their log position', () => {
     const a = server()
-    a.lead()
+    a.found()
     expect(a.propose('x', 'y')).toMatchObject({ accepted: 2, first: { term: 2, index: 3 } })
     expect(a.propose('z')).toMatchObject({ accepted: 1, first: { term: 2, index: 5 } })
     expect(a.propose()).toMatchObject({ accepted: 0, first: { term: 2, index: 6 }, why: null })
@@ -41,8 +41,7 @@ describe('§8 client interaction', () => {
 
   test('a command larger than maxUncommittedBytes is accepted if nothing else is uncommitted', () => {
     const a = server({}, { maxUncommittedBytes: 500 })
-    a.lead()
-    a.receive(accepted({ from: 'b', term: 2, index: 2 }))
+    a.found()
     const huge = new Uint8Array(10_000)
     expect(a.input((raft) => raft.propose([huge, text('x')]))).toMatchObject({
       accepted: 1,

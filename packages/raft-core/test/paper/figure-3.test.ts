@@ -3,7 +3,7 @@ import { scaled } from '@coracle/tooling-vitest/long'
 import { describe, expect, test } from 'vitest'
 import type { Message } from '../../src/messages.ts'
 import type { Entry } from '../../src/types.ts'
-import { Cluster } from '../support/cluster.ts'
+import { Cluster, foundedCluster } from '../support/cluster.ts'
 import {
   accepted,
   appendEntries,
@@ -12,7 +12,7 @@ import {
   only,
   refused,
 } from '../support/messages.ts'
-import { server } from '../support/server.ts'
+import { founded, server } from '../support/server.ts'
 
 const ids = ['a', 'b', 'c', 'd', 'e'] as const
 
@@ -35,7 +35,7 @@ describe('Figure 3: properties that hold at all times', () => {
         fc.subarray([...ids], { minLength: 2 }),
         fc.infiniteStream(fc.nat(99)),
         (candidates, order) => {
-          const cluster = new Cluster(ids, { preVote: false, checkQuorum: false })
+          const cluster = foundedCluster(ids, { preVote: false, checkQuorum: false })
           for (const id of candidates) cluster.campaign(id)
           deliverInOrder(cluster, () => order.next().value as number)
           const leaders = ids.filter((id) => cluster.at(id).raft.role === 'leader')
@@ -60,18 +60,18 @@ describe('Figure 3: properties that hold at all times', () => {
   })
 
   test('Log Matching: a leader creates at most one entry with a given index and term', () => {
-    const a = server()
+    const a = founded()
     const sent: Entry[] = []
     const note = (messages: readonly Message[]): void => {
       for (const { entries } of only(messages, 'append-entries')) sent.push(...entries)
     }
     note(a.lead())
     // Node b rejects the first AppendEntries, so the leader sends some entries more than once.
-    note(a.receive(refused({ from: 'b', term: 2, index: 1, hint: [0, 0] })))
-    note(a.receive(accepted({ from: 'c', term: 2, index: 2 })))
+    note(a.receive(refused({ from: 'b', term: 2, index: 2, hint: [1, 1] })))
+    note(a.receive(accepted({ from: 'c', term: 2, index: 3 })))
     a.propose('x', 'y')
     note(a.takeSent())
-    note(a.receive(accepted({ from: 'b', term: 2, index: 2 })))
+    note(a.receive(accepted({ from: 'b', term: 2, index: 3 })))
     note(a.receive(heartbeatReply({ from: 'c', term: 2 })))
     note(a.tick(2))
     const byPlace = new Map<string, Uint8Array>()
@@ -128,7 +128,7 @@ describe('§5.6 timing and availability', () => {
       fc.property(
         fc.array(fc.constantFrom(...ids), { minLength: 50, maxLength: 400, size: 'max' }),
         (ticks) => {
-          const cluster = new Cluster(ids, { electionTicks: 3 })
+          const cluster = foundedCluster(ids, { electionTicks: 3 })
           for (const [count, id] of ticks.entries()) {
             cluster.at(id).input((raft) => raft.tick())
             cluster.at(id).propose(`${count}`)

@@ -1,7 +1,7 @@
 import { describe, expect, test } from 'vitest'
 import { Cluster } from '../support/cluster.ts'
 import { accepted, only, preVoteReply, vote } from '../support/messages.ts'
-import { type Server, server } from '../support/server.ts'
+import { founded, type Server, server } from '../support/server.ts'
 
 function leader(options = {}): Server {
   const a = server({}, options)
@@ -84,7 +84,7 @@ describe("thesis 10.2.1 writing to the leader's disk in parallel", () => {
   })
 
   test('a server cannot become leader before persisting its term', () => {
-    const a = server({}, { slowDisk: true })
+    const a = founded({}, { slowDisk: true })
     a.tick(10)
     a.receive(preVoteReply({ from: 'b', term: 1 }))
     expect(a.raft.role).toBe('candidate')

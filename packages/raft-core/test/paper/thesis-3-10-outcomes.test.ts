@@ -2,7 +2,7 @@ import { describe, expect, test } from 'vitest'
 import type { Membership, MembershipChange } from '../../src/types.ts'
 import { Cluster, ofType } from '../support/cluster.ts'
 import { accepted, heartbeatReply, only, timeoutNow, vote, voters } from '../support/messages.ts'
-import { Server, server, type ServerOptions } from '../support/server.ts'
+import { founded, type Server, server, type ServerOptions } from '../support/server.ts'
 
 function leader(options: ServerOptions = {}): Server {
   const a = server({}, options)
@@ -32,7 +32,7 @@ describe('thesis 3.10 leadership transfer targets', () => {
       voters: ['a', 'd', 'e'],
       outgoing: ['a', 'b', 'c'],
     }
-    const a = new Server({ membership: joint, preVote: false })
+    const a = founded({ members: joint }, { preVote: false })
     a.tick(10)
     for (const id of ['b', 'd']) a.receive(vote({ from: id, term: 2 }))
     expect(a.input((raft) => raft.transferLeadership('b'))).toBe(null)

@@ -13,8 +13,7 @@ import { type Server, server } from '../support/server.ts'
 
 function leader(options = {}): Server {
   const a = server({}, options)
-  a.lead()
-  a.receive(accepted({ from: 'b', term: 2, index: 2 }))
+  a.found()
   a.takeSent()
   return a
 }
@@ -71,10 +70,12 @@ describe('thesis 3.10 leadership transfer', () => {
 
   test('the leader sends TimeoutNow only once per leadership transfer', () => {
     const a = leader()
+    a.propose('x')
+    a.receive(accepted({ from: 'b', term: 2, index: 3 }))
     a.input((raft) => raft.transferLeadership('b'))
     expect(only(a.takeSent(), 'timeout-now')).toHaveLength(1)
     // Another follower catches up during the transfer.
-    const left = a.receive(accepted({ from: 'c', term: 2, index: 2 }))
+    const left = a.receive(accepted({ from: 'c', term: 2, index: 3 }))
     expect(only(left, 'timeout-now')).toEqual([])
     expect(only(a.tick(), 'timeout-now')).toEqual([])
   })

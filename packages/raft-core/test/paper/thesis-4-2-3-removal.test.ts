@@ -138,8 +138,7 @@ describe('a node that is notified of its removal', () => {
 
   test('a leader that removed itself stays leader until the leadership transfer completes', () => {
     const a = server()
-    a.lead()
-    a.receive(accepted({ from: 'b', term: 2, index: a.raft.lastIndex }))
+    a.found()
     a.input((raft) => raft.changeMembership([{ type: 'remove', id: 'a' }], null))
     const last = a.raft.lastIndex
     a.receive(accepted({ from: 'b', term: 2, index: last }))

@@ -16,7 +16,8 @@ import {
   vote,
   voters,
 } from '../support/messages.ts'
-import { diskWith, Server, server, type ServerOptions } from '../support/server.ts'
+import { acknowledge, withLearners } from '../support/roles.ts'
+import { founded, foundedDisk, Server, server, type ServerOptions } from '../support/server.ts'
 
 /**
  * Asserts that the server does not start an election. Pre-vote requests with an empty log are
@@ -36,6 +37,7 @@ const addLearner = (id: NodeId): MembershipChange => ({
   type: 'add-learner',
   peer: { id, address: `at-${id}` },
 })
+const promote = (id: NodeId): MembershipChange => ({ type: 'promote-learner', id })
 const remove = (id: NodeId): MembershipChange => ({ type: 'remove', id })
 
 const requestChange = (
@@ -47,15 +49,22 @@ const requestChange = (
 /** Creates a leader in term 2 whose no-op at index 2 is committed. */
 function leader(options: ServerOptions = {}): Server {
   const a = server({}, options)
-  a.lead()
-  a.receive(accepted({ from: 'b', term: 2, index: 2 }))
+  a.found()
+  return a
+}
+
+/** Like `leader`, but d and e are learners that have caught up. */
+function leaderWithLearners(): Server {
+  const a = server({ members: withLearners('d', 'e') })
+  a.found()
+  acknowledge(a, 'd', 'e')
   return a
 }
 
 describe('thesis 4.1 safety', () => {
   test('adding a single voter does not use joint consensus', () => {
-    const a = leader()
-    expect(requestChange(a, [addVoter('d')])).toEqual({ index: 3 })
+    const a = leaderWithLearners()
+    expect(requestChange(a, [promote('d')])).toEqual({ index: 3 })
     expect(a.raft.membership).toMatchObject({ voters: ['a', 'b', 'c', 'd'], outgoing: [] })
     a.receive(accepted({ from: 'b', term: 2, index: 3 }))
     expect(a.raft.commitIndex).toBe(2)
@@ -64,29 +73,29 @@ describe('thesis 4.1 safety', () => {
   })
 
   test('rejects a membership change until the previous change is committed', () => {
-    const a = leader()
-    requestChange(a, [addVoter('d')])
-    expect(requestChange(a, [addVoter('e')])).toMatchObject({ refused: 'pending' })
+    const a = leaderWithLearners()
+    requestChange(a, [promote('d')])
+    expect(requestChange(a, [promote('e')])).toMatchObject({ refused: 'pending' })
     a.receive(
       accepted({ from: 'b', term: 2, index: 3 }),
       accepted({ from: 'c', term: 2, index: 3 }),
     )
-    expect(requestChange(a, [addVoter('e')])).toEqual({ index: 4 })
+    expect(requestChange(a, [promote('e')])).toEqual({ index: 4 })
   })
 
   test('rejects membership changes until the leader commits an entry in its own term', () => {
-    const a = server()
+    const a = founded()
     a.lead()
     expect(requestChange(a, [remove('c')])).toMatchObject({ refused: 'pending' })
-    a.receive(accepted({ from: 'b', term: 2, index: 2 }))
-    expect(requestChange(a, [remove('c')])).toEqual({ index: 3 })
+    a.receive(accepted({ from: 'b', term: 2, index: 3 }))
+    expect(requestChange(a, [remove('c')])).toEqual({ index: 4 })
   })
 
   test('a new leader rejects membership changes until its no-op entry commits', () => {
     const a = server({ term: 4, commit: 3, terms: [1, 1] })
     a.lead()
     expect(a.raft.commitIndex).toBe(3)
-    expect(requestChange(a, [addVoter('d')])).toMatchObject({ refused: 'pending' })
+    expect(requestChange(a, [addLearner('d')])).toMatchObject({ refused: 'pending' })
   })
 
   test('truncating a membership entry restores the previous membership', () => {
@@ -157,7 +166,7 @@ describe('thesis 4.1 safety', () => {
 
   test('the leader replicates to a new server as soon as the membership entry is appended', () => {
     const a = leader()
-    requestChange(a, [addVoter('d')])
+    requestChange(a, [addLearner('d')])
     expect(only(a.takeSent(), 'append-entries').map((message) => message.to)).toContain('d')
   })
 })
@@ -166,14 +175,13 @@ describe('thesis 4.1 change validation', () => {
   const members: Membership = { ...voters('a', 'b', 'c', 'd'), voters: ['a', 'b', 'c'] }
   const led = (): Server => {
     const a = server({ members: { ...members, learners: ['d'] } })
-    a.lead()
-    a.receive(accepted({ from: 'b', term: 2, index: 2 }))
+    a.found()
     return a
   }
 
   test.each<[string, MembershipChange[], RegExp]>([
-    ['adding an existing voter', [addVoter('b')], /b is already a member/],
-    ['adding an existing learner as a voter', [addVoter('d')], /d is already a member/],
+    ['adding a voter that was never a learner', [addVoter('x')], /must be a learner first/],
+    ['adding an existing learner', [addLearner('d')], /d is already a member/],
     ['adding an existing voter as a learner', [addLearner('b')], /b is already a member/],
     ['promoting a voter', [{ type: 'promote-learner', id: 'b' }], /b is not a learner/],
     ['promoting a non-member', [{ type: 'promote-learner', id: 'x' }], /x is not a learner/],
@@ -184,10 +192,10 @@ describe('thesis 4.1 change validation', () => {
       [{ type: 'move', peer: { id: 'x', address: '' } }],
       /x is not a member/,
     ],
-    ['a duplicate id', [addVoter('x'), remove('x')], /x is changed twice/],
+    ['a duplicate id', [addLearner('x'), remove('x')], /x is changed twice/],
     ['removing every voter', [remove('a'), remove('b'), remove('c')], /remove the last voter/],
     ['an empty change', [], /is empty/],
-    ['a mix of valid and invalid steps', [addVoter('x'), remove('y')], /y is not a member/],
+    ['a mix of valid and invalid steps', [addLearner('x'), remove('y')], /y is not a member/],
   ])('%s is rejected, and changes nothing', (_, changes, why) => {
     const a = led()
     const before = a.raft.membership
@@ -205,13 +213,13 @@ describe('thesis 4.1 change validation', () => {
   })
 
   test('only a leader changes the membership', () => {
-    expect(requestChange(server(), [addVoter('d')])).toMatchObject({ refused: 'not-leader' })
+    expect(requestChange(server(), [addLearner('d')])).toMatchObject({ refused: 'not-leader' })
   })
 
   test('rejects membership changes during a leadership transfer', () => {
     const a = leader()
     a.input((raft) => raft.transferLeadership('b'))
-    expect(requestChange(a, [addVoter('d')])).toMatchObject({ refused: 'not-leader' })
+    expect(requestChange(a, [addLearner('d')])).toMatchObject({ refused: 'not-leader' })
   })
 
   test("an address change preserves a member's voting rights and replication progress", () => {
@@ -229,6 +237,43 @@ describe('thesis 4.1 change validation', () => {
     a.receive(accepted({ from: 'b', term: 2, index: 3 }))
     expect(requestChange(a, [addLearner('e')], 1)).toMatchObject({ refused: 'invalid' })
     expect(requestChange(a, [addLearner('e')], 3)).toEqual({ index: 4 })
+  })
+})
+
+describe('add-voter on nodes that trust an empty storage', () => {
+  const trusting = { trustsEmptyStorage: true }
+
+  test.each(['b', 'd'])('is rejected for the existing member %s', (id) => {
+    const a = server({ members: withLearners('d') }, trusting)
+    a.found()
+    expect(requestChange(a, [addVoter(id)])).toEqual({
+      refused: 'invalid',
+      why: `${id} is already a member`,
+    })
+  })
+
+  test('the new voter is contacted immediately, and counts towards the quorum', () => {
+    const a = leader(trusting)
+    expect(requestChange(a, [addVoter('d')])).toEqual({ index: 3 })
+    expect(a.raft.membership).toMatchObject({ voters: ['a', 'b', 'c', 'd'], outgoing: [] })
+    expect(only(a.takeSent(), 'append-entries').map((message) => message.to)).toContain('d')
+    acknowledge(a, 'b')
+    expect(a.raft.commitIndex).toBe(2)
+    acknowledge(a, 'd')
+    expect(a.raft.commitIndex).toBe(3)
+  })
+
+  test('two empty nodes replace two voters through joint consensus', () => {
+    const cluster = new Cluster(['a', 'b', 'c'], trusting)
+    for (const id of ['d', 'e']) cluster.servers.set(id, new Server({ ...trusting, id }))
+    cluster.elect('a')
+    const a = cluster.at('a')
+    requestChange(a, [remove('b'), remove('c'), addVoter('d'), addVoter('e')])
+    expect(a.raft.membership.outgoing).toEqual(['a', 'b', 'c'])
+    cluster.propose('a', 'x')
+    cluster.stabilize()
+    expect(a.raft.membership).toMatchObject({ voters: ['a', 'd', 'e'], outgoing: [] })
+    for (const id of ['d', 'e']) expect(cluster.at(id).state).toEqual(['x'])
   })
 })
 
@@ -255,9 +300,9 @@ describe('thesis 4.2.1 catching up', () => {
 
 describe('thesis 4.2.2 removing the leader', () => {
   test('a server whose removal is not committed may still be elected', () => {
-    const a = server({}, { preVote: false })
-    const next = membershipEntry(2, 2, voters('b', 'c'))
-    a.receive(appendEntries({ from: 'b', term: 2, prev: [1, 1], entries: [next], commit: 1 }))
+    const a = founded({}, { preVote: false })
+    const next = membershipEntry(3, 2, voters('b', 'c'))
+    a.receive(appendEntries({ from: 'b', term: 2, prev: [1, 2], entries: [next], commit: 2 }))
     const requests = only(a.tick(40), 'request-vote')
     expect(requests.map((message) => message.to)).toEqual(expect.arrayContaining(['b', 'c']))
     // The candidate's own vote does not count, because it is not in the new membership.
@@ -275,14 +320,14 @@ describe('thesis 4.2.2 removing the leader', () => {
   })
 
   test('a node elected during its own removal commits the removal, then transfers leadership', () => {
-    const a = server({}, { preVote: false })
-    const next = membershipEntry(2, 2, voters('b', 'c'))
-    a.receive(appendEntries({ from: 'b', term: 2, prev: [1, 1], entries: [next], commit: 1 }))
+    const a = founded({}, { preVote: false })
+    const next = membershipEntry(3, 2, voters('b', 'c'))
+    a.receive(appendEntries({ from: 'b', term: 2, prev: [1, 2], entries: [next], commit: 2 }))
     a.tick(40)
     for (const id of ['b', 'c']) a.receive(vote({ from: id, term: a.raft.term }))
     const { term, lastIndex } = a.raft
     a.receive(accepted({ from: 'b', term, index: lastIndex }))
-    expect(a.raft.commitIndex).toBe(1)
+    expect(a.raft.commitIndex).toBe(2)
     const left = a.receive(accepted({ from: 'c', term, index: lastIndex }))
     expect(a.raft.commitIndex).toBe(lastIndex)
     expect(only(left, 'timeout-now')).toHaveLength(1)
@@ -292,7 +337,7 @@ describe('thesis 4.2.2 removing the leader', () => {
 describe('thesis 4.3 a new leader during a membership change', () => {
   /**
    * Creates a newly elected leader in term 3. Its log contains an uncommitted joint consensus entry
-   * from the previous leader, at index 2.
+   * from the previous leader, at index 3.
    */
   function successor(): Server {
     const joint: Membership = {
@@ -300,11 +345,11 @@ describe('thesis 4.3 a new leader during a membership change', () => {
       voters: ['a', 'd', 'e'],
       outgoing: ['a', 'b', 'c'],
     }
-    const disk = diskWith({})
+    const disk = foundedDisk('a')
     disk.append({
       reset: null,
-      entries: [membershipEntry(2, 2, joint)],
-      hardState: { term: 2, votedFor: null, commitIndex: 1 },
+      entries: [membershipEntry(3, 2, joint)],
+      hardState: { term: 2, votedFor: null, commitIndex: 2 },
     })
     const a = new Server({ disk, preVote: false })
     a.tick(10)
@@ -315,28 +360,30 @@ describe('thesis 4.3 a new leader during a membership change', () => {
 
   test('stays in joint consensus until it commits an entry in its own term', () => {
     const a = successor()
-    expect(a.raft.membershipIndex).toBe(2)
-    for (const id of ['b', 'd']) a.receive(accepted({ from: id, term: 3, index: 2 }))
-    expect(a.raft.membershipIndex).toBe(2)
+    expect(a.raft.membershipIndex).toBe(3)
     for (const id of ['b', 'd']) a.receive(accepted({ from: id, term: 3, index: 3 }))
-    expect([a.raft.membershipIndex, a.raft.membership.outgoing]).toEqual([4, []])
+    expect(a.raft.membershipIndex).toBe(3)
+    for (const id of ['b', 'd']) a.receive(accepted({ from: id, term: 3, index: 4 }))
+    expect([a.raft.membershipIndex, a.raft.membership.outgoing]).toEqual([5, []])
   })
 
   test('leaves joint consensus exactly once', () => {
     const a = successor()
-    for (const id of ['b', 'd']) a.receive(accepted({ from: id, term: 3, index: 3 }))
+    for (const id of ['b', 'd']) a.receive(accepted({ from: id, term: 3, index: 4 }))
     a.tick(3)
-    for (const id of ['b', 'd', 'e']) a.receive(accepted({ from: id, term: 3, index: 4 }))
+    for (const id of ['b', 'd', 'e']) a.receive(accepted({ from: id, term: 3, index: 5 }))
     a.tick(3)
-    expect([a.raft.membershipIndex, a.raft.lastIndex, a.raft.commitIndex]).toEqual([4, 4, 4])
+    expect([a.raft.membershipIndex, a.raft.lastIndex, a.raft.commitIndex]).toEqual([5, 5, 5])
   })
 
   test('can transfer leadership to a voter in the new membership', () => {
     const cluster = new Cluster(['a', 'b', 'c'])
     cluster.servers.set('d', new Server({ id: 'd', random: () => 0.9 }))
     cluster.elect('a')
+    requestChange(cluster.at('a'), [addLearner('d')])
+    cluster.stabilize()
     cluster.cut(['a', 'c'])
-    expect(requestChange(cluster.at('a'), [remove('a'), addVoter('d')])).toHaveProperty('index')
+    expect(requestChange(cluster.at('a'), [remove('a'), promote('d')])).toHaveProperty('index')
     expect(cluster.at('a').input((raft) => raft.transferLeadership('b'))).toBe('b')
     cluster.stabilize()
     expect(cluster.at('b').raft.role).toBe('leader')
@@ -346,17 +393,17 @@ describe('thesis 4.3 a new leader during a membership change', () => {
 
 describe('membership persistence', () => {
   test('restores the latest durable membership after a crash, even if it is uncommitted', () => {
-    const a = leader()
-    requestChange(a, [addVoter('d')])
+    const a = leaderWithLearners()
+    requestChange(a, [promote('d')])
     a.crash()
     expect(a.raft.membership.voters).toEqual(['a', 'b', 'c', 'd'])
     expect([a.raft.membershipIndex, a.raft.commitIndex]).toEqual([3, 2])
   })
 
   test('a crash discards a membership change that was not yet persisted', () => {
-    const a = leader()
+    const a = leaderWithLearners()
     a.slowDisk = true
-    requestChange(a, [addVoter('d')])
+    requestChange(a, [promote('d')])
     expect(a.raft.membership.voters).toContain('d')
     a.slowDisk = false
     a.crash()
@@ -387,8 +434,8 @@ describe('membership persistence', () => {
   })
 
   test('a snapshot preserves a joint membership', () => {
-    const a = leader()
-    requestChange(a, [remove('b'), addVoter('d')])
+    const a = leaderWithLearners()
+    requestChange(a, [remove('b'), promote('d')])
     for (const id of ['c', 'd']) a.receive(accepted({ from: id, term: 2, index: 3 }))
     expect(a.raft.snapshotMeta.membership).toMatchObject({
       voters: ['a', 'c', 'd'],
@@ -416,19 +463,24 @@ describe('membership persistence', () => {
   })
 
   test('a server with existing state ignores the bootstrap membership', () => {
-    const disk = new Disk()
-    const first = new Server({ disk, membership: voters('a', 'b', 'c') })
+    const again = new Server({ disk: foundedDisk('a'), membership: voters('a', 'x') })
+    expect(again.raft.membership.voters).toEqual(['a', 'b', 'c'])
+  })
+
+  test('a server that trusts an empty storage keeps the membership of its first start', () => {
+    const options = { disk: new Disk(), trustsEmptyStorage: true }
+    const first = new Server({ ...options, membership: voters('a', 'b', 'c') })
     expect(first.raft.membershipIndex).toBe(1)
-    const again = new Server({ disk, membership: voters('a', 'x') })
+    const again = new Server({ ...options, membership: voters('a', 'x') })
     expect(again.raft.membership.voters).toEqual(['a', 'b', 'c'])
   })
 })
 
 describe('an election during a membership change', () => {
   test('votes are counted against the current membership', () => {
-    const a = server({}, { preVote: false })
-    const next = membershipEntry(2, 2, voters('a', 'b', 'c', 'd', 'e'))
-    a.receive(appendEntries({ from: 'b', term: 2, prev: [1, 1], entries: [next] }))
+    const a = founded({}, { preVote: false })
+    const next = membershipEntry(3, 2, voters('a', 'b', 'c', 'd', 'e'))
+    a.receive(appendEntries({ from: 'b', term: 2, prev: [1, 2], entries: [next] }))
     a.tick(40)
     a.receive(vote({ from: 'b', term: a.raft.term }))
     expect(a.raft.role).toBe('candidate')
@@ -438,7 +490,7 @@ describe('an election during a membership change', () => {
 
   test('learners are not asked for votes, and their replies do not count', () => {
     const members: Membership = { ...voters('a', 'b', 'c', 'd'), voters: ['a', 'b', 'c'] }
-    const a = new Server({ membership: { ...members, learners: ['d'] } })
+    const a = founded({ members: { ...members, learners: ['d'] } })
     expect(only(a.tick(10), 'pre-vote').map((message) => message.to)).toEqual(['b', 'c'])
     a.receive(preVoteReply({ from: 'd', term: 1 }))
     expect(a.raft.role).toBe('pre-candidate')

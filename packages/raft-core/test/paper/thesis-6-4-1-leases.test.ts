@@ -1,6 +1,7 @@
 import { describe, expect, test } from 'vitest'
 import { resolveOptions } from '../../src/options.ts'
 import { Raft, type RaftInit } from '../../src/protocol/raft.ts'
+import type { Membership } from '../../src/types.ts'
 import { Cluster } from '../support/cluster.ts'
 import { Disk } from '../support/disk.ts'
 import {
@@ -16,28 +17,29 @@ import {
   timeoutNow,
   voters,
 } from '../support/messages.ts'
-import { Server, server, type ServerOptions } from '../support/server.ts'
+import { acknowledge, withLearners } from '../support/roles.ts'
+import { founded, Server, type ServerOptions } from '../support/server.ts'
 
 /** The election timeout is 1000 ms, and the lease lasts 800 ms. */
 const LEASES = { reads: 'lease', electionTicks: 10, tickMs: 100, maxClockDrift: 0.2 } as const
 
 /**
  * Creates a leader that was just elected in term 2, at time 1000 ms. It has no lease yet, and its
- * no-op entry at index 2 is uncommitted.
+ * no-op entry at index 3 is uncommitted.
  */
-function elected(options: ServerOptions = {}, stored = {}): Server {
-  const a = server(stored, { ...LEASES, ...options })
+function elected(options: ServerOptions = {}, members = voters('a', 'b', 'c')): Server {
+  const a = founded({ members }, { ...LEASES, ...options })
   a.clock(1000)
   a.lead()
   return a
 }
 
 /** Creates a leader that has committed its no-op entry and holds a lease. */
-function leader(options: ServerOptions = {}): Server {
-  const a = elected(options)
+function leader(options: ServerOptions = {}, members?: Membership): Server {
+  const a = elected(options, members)
   a.receive(heartbeatReply({ from: 'b', term: 2, round: 1 }))
-  a.receive(accepted({ from: 'b', term: 2, index: 2, round: 1 }))
-  expect(a.raft.commitIndex).toBe(2)
+  a.receive(accepted({ from: 'b', term: 2, index: 3, round: 1 }))
+  expect(a.raft.commitIndex).toBe(3)
   return a
 }
 
@@ -58,9 +60,9 @@ describe('thesis 6.4.1 leases: the leader', () => {
   test('a leader with a lease serves reads without sending heartbeats', () => {
     const a = leader()
     expect(serves(a)).toBe(true)
-    expect(a.reads).toEqual([{ id: 1, index: 2 }])
+    expect(a.reads).toEqual([{ id: 1, index: 3 }])
     expect(a.receive(readIndex({ from: 'c', term: 2, id: 7 }))).toMatchObject([
-      { type: 'read-index-reply', to: 'c', id: 7, index: 2 },
+      { type: 'read-index-reply', to: 'c', id: 7, index: 3 },
     ])
   })
 
@@ -113,20 +115,20 @@ describe('thesis 6.4.1 leases: the leader', () => {
     a.receive(heartbeatReply({ from: 'c', term: 2, round: 1 }))
     a.readIndex(1)
     expect(a.reads).toEqual([])
-    a.receive(accepted({ from: 'b', term: 2, index: 2, round: 1 }))
-    expect(a.reads).toEqual([{ id: 1, index: 2 }])
+    a.receive(accepted({ from: 'b', term: 2, index: 3, round: 1 }))
+    expect(a.reads).toEqual([{ id: 1, index: 3 }])
   })
 
   test('has no lease until a majority acknowledges a heartbeat in the current term', () => {
     const a = elected()
-    a.receive(accepted({ from: 'b', term: 2, index: 2, round: 0 }))
-    expect(a.raft.commitIndex).toBe(2)
+    a.receive(accepted({ from: 'b', term: 2, index: 3, round: 0 }))
+    expect(a.raft.commitIndex).toBe(3)
     expect(serves(a)).toBe(false)
   })
 
   test('a reply does not renew the lease unless it grants the full lease duration', () => {
     const a = elected()
-    a.receive(accepted({ from: 'b', term: 2, index: 2, round: 1 }))
+    a.receive(accepted({ from: 'b', term: 2, index: 3, round: 1 }))
     expect(serves(a)).toBe(false)
     a.receive(heartbeatReply({ from: 'b', term: 2, round: 1, promiseMs: 999 }))
     a.receive(heartbeatReply({ from: 'c', term: 2, round: 1, promiseMs: 0 }))
@@ -137,7 +139,7 @@ describe('thesis 6.4.1 leases: the leader', () => {
 
   test('keeps sending heartbeats under write load to renew the lease', () => {
     const a = leader()
-    for (let index = 3; index < 9; index++) {
+    for (let index = 4; index < 10; index++) {
       a.propose('x')
       const [sent] = only(a.tick(), 'heartbeat')
       expect(sent).toMatchObject({ to: 'b' })
@@ -146,11 +148,14 @@ describe('thesis 6.4.1 leases: the leader', () => {
   })
 
   test('a lease needs a majority of both the old and the new voters during joint consensus', () => {
-    const a = leader()
-    const add = (id: string) => ({ type: 'add-voter', peer: { id, address: '' } }) as const
+    const a = leader({}, withLearners('d', 'e'))
+    acknowledge(a, 'd', 'e')
+    const promote = (id: string) => ({ type: 'promote-learner', id }) as const
     const remove = (id: string) => ({ type: 'remove', id }) as const
     expect(serves(a)).toBe(true)
-    a.input((raft) => raft.changeMembership([remove('b'), remove('c'), add('d'), add('e')], null))
+    a.input((raft) =>
+      raft.changeMembership([remove('b'), remove('c'), promote('d'), promote('e')], null),
+    )
     expect(serves(a)).toBe(false)
     a.receive(heartbeatReply({ from: 'b', term: 2, round: 2 }))
     expect(serves(a)).toBe(false)
@@ -171,7 +176,7 @@ describe('thesis 6.4.1 leases: the leader', () => {
 
   test('disables the lease for the rest of the term when sending TimeoutNow', () => {
     const a = leader()
-    a.receive(accepted({ from: 'c', term: 2, index: 2, round: 1 }))
+    a.receive(accepted({ from: 'c', term: 2, index: 3, round: 1 }))
     const left = a.input((raft) => raft.transferLeadership('c'))
     expect(left).toBe('c')
     expect(only(a.takeSent(), 'timeout-now')).toHaveLength(1)
@@ -202,7 +207,7 @@ describe('thesis 6.4.1 leases: the leader', () => {
     a.clock(5000)
     a.lead()
     expect(a.raft.role).toBe('leader')
-    a.receive(accepted({ from: 'b', term: 4, index: 3, round: 99 }))
+    a.receive(accepted({ from: 'b', term: 4, index: 4, round: 99 }))
     expect(serves(a)).toBe(false)
     a.receive(heartbeatReply({ from: 'b', term: 4, round: 2 }))
     expect(serves(a)).toBe(true)
@@ -218,7 +223,7 @@ describe('thesis 6.4.1 leases: the leader', () => {
 describe('thesis 6.4.1 leases: the follower', () => {
   /** Creates a follower whose last contact with b, the leader of term 2, was at 5000 ms. */
   function follower(options: ServerOptions = {}): Server {
-    const a = server({ term: 2 }, { ...LEASES, ...options })
+    const a = founded({ term: 2 }, { ...LEASES, ...options })
     a.clock(5000)
     a.receive(heartbeat({ from: 'b', term: 2 }))
     return a
@@ -231,7 +236,7 @@ describe('thesis 6.4.1 leases: the follower', () => {
 
   test('heartbeat replies include the lease duration', () => {
     const promised = (options: ServerOptions): unknown =>
-      server({ term: 2 }, options).receive(heartbeat({ from: 'b', term: 2 }))
+      founded({ term: 2 }, options).receive(heartbeat({ from: 'b', term: 2 }))
     expect(promised(LEASES)).toMatchObject([{ type: 'heartbeat-reply', promiseMs: 1000 }])
     expect(promised({ ...LEASES, electionTicks: 7 })).toMatchObject([{ promiseMs: 700 }])
     expect(promised({})).toMatchObject([{ type: 'heartbeat-reply', promiseMs: 0 }])
@@ -281,7 +286,7 @@ describe('thesis 6.4.1 leases: the follower', () => {
   })
 
   test('a follower refuses to vote for an election timeout after receiving AppendEntries', () => {
-    const a = server({ term: 2 }, LEASES)
+    const a = founded({ term: 2 }, LEASES)
     a.clock(5000)
     a.receive(appendEntries({ from: 'b', term: 2, prev: [1, 1] }))
     a.clock(5999)
@@ -300,7 +305,9 @@ describe('thesis 6.4.1 leases: the follower', () => {
 
   test('a node that starts for the first time can vote immediately', () => {
     const a = new Server({ ...LEASES, membership: voters('a', 'b', 'c') })
-    expect(wanted(a, 3)).toBe(true)
+    expect(a.receive(requestVote({ from: 'c', term: 3, last: [1, 1] }))).toMatchObject([
+      { granted: true },
+    ])
   })
 
   test('forgetLeader has no effect when leases are enabled', () => {

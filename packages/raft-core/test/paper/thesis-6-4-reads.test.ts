@@ -9,20 +9,19 @@ import {
   readIndexReply,
   voters,
 } from '../support/messages.ts'
-import { type Server, server } from '../support/server.ts'
+import { founded, type Server, server } from '../support/server.ts'
 
 /** Creates a leader in term 2 that has committed its initial no-op entry at index 2. */
 function leader(options = {}): Server {
   const a = server({}, options)
-  a.lead()
-  a.receive(accepted({ from: 'b', term: 2, index: 2 }))
+  a.found()
   a.takeSent()
   return a
 }
 
 describe('thesis 6.4 read-only queries', () => {
   test('a leader delays reads until it has committed an entry in its own term', () => {
-    const a = server({ terms: [1], commit: 1 })
+    const a = founded()
     a.lead()
     a.readIndex(7)
     expect(only(a.takeSent(), 'heartbeat')).toEqual([])
@@ -192,7 +191,7 @@ describe('follower reads in one round trip', () => {
   })
 
   test('the leader does not respond until it has committed an entry in its own term', () => {
-    const a = server()
+    const a = founded()
     a.lead()
     expect(a.receive(request('c'))).toEqual([])
   })
@@ -211,8 +210,7 @@ describe('follower reads in one round trip', () => {
 
   test('follower reads require a heartbeat round in a five-voter cluster', () => {
     const a = server({ members: voters('a', 'b', 'c', 'd', 'e') })
-    a.lead()
-    a.receive(...['b', 'c'].map((from) => accepted({ from, term: 2, index: 2 })))
+    a.found()
     expect(a.raft.commitIndex).toBe(2)
     const sent = a.receive(request('b'), request('b'), request('c'))
     expect(only(sent, 'read-index-reply')).toEqual([])
@@ -234,8 +232,7 @@ describe('follower reads in one round trip', () => {
 
   test("during joint consensus, a follower's read also needs a majority of the old voters", () => {
     const a = server({ members: voters('a', 'b', 'c', 'd', 'e') })
-    a.lead()
-    a.receive(...['b', 'c'].map((from) => accepted({ from, term: 2, index: 2 })))
+    a.found()
     const changes = ['d', 'e'].map((id) => ({ type: 'demote-voter', id }) as const)
     expect(a.input((raft) => raft.changeMembership(changes, null))).toEqual({ index: 3 })
     expect(only(a.receive(request('b')), 'read-index-reply')).toEqual([])

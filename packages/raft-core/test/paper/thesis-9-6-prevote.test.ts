@@ -10,7 +10,7 @@ import {
   requestVote,
   voters,
 } from '../support/messages.ts'
-import { diskWith, server } from '../support/server.ts'
+import { diskWith, founded, foundedDisk, server } from '../support/server.ts'
 
 describe('thesis 9.6 preventing disruptions when a server rejoins', () => {
   test('a server holds a pre-vote before an election, without incrementing its term', () => {
@@ -36,7 +36,7 @@ describe('thesis 9.6 preventing disruptions when a server rejoins', () => {
   })
 
   test('a server increments its term only after winning the pre-vote', () => {
-    const a = server()
+    const a = founded()
     a.tick(10)
     const asked = only(a.receive(preVoteReply({ from: 'b', term: 1 })), 'request-vote')
     expect(asked).toHaveLength(2)
@@ -59,7 +59,7 @@ describe('thesis 9.6 preventing disruptions when a server rejoins', () => {
 
   test('a server with recent leader contact rejects pre-votes', () => {
     // Give the server a long election timeout, so that it does not campaign during the test.
-    const a = server({ term: 2 }, { random: () => 0.9 })
+    const a = founded({ term: 2 }, { random: () => 0.9 })
     a.receive(heartbeat({ from: 'b', term: 2 }))
     a.tick(9)
     expect(a.receive(preVote({ from: 'c', term: 2, last: [9, 9] }))).toMatchObject([
@@ -130,7 +130,7 @@ describe('thesis 9.6 preventing disruptions when a server rejoins', () => {
 
 describe('thesis 4.2.3 disruptive servers', () => {
   test('a follower ignores RequestVote if it recently received a message from the leader', () => {
-    const a = server({ term: 2 })
+    const a = founded({ term: 2 })
     a.receive(appendEntries({ from: 'b', term: 2, prev: [1, 1] }))
     a.tick(9)
     expect(a.receive(requestVote({ from: 'c', term: 9, last: [8, 8] }))).toEqual([])
@@ -140,7 +140,7 @@ describe('thesis 4.2.3 disruptive servers', () => {
   })
 
   test('a follower grants votes again after an election timeout without leader contact', () => {
-    const a = server({ term: 2 }, { random: () => 0.9 })
+    const a = founded({ term: 2 }, { random: () => 0.9 })
     a.receive(appendEntries({ from: 'b', term: 2, prev: [1, 1] }))
     a.tick(10)
     expect(
@@ -171,7 +171,7 @@ describe('thesis 4.2.3 disruptive servers with a higher term', () => {
 
   test('a member with a higher term triggers an election when it rejoins', () => {
     const cluster = new Cluster(['a', 'b', 'c'], (id) => ({
-      disk: diskWith({ term: id === 'c' ? 9 : 1 }),
+      disk: foundedDisk(id, { term: id === 'c' ? 9 : 1 }),
     }))
     cluster.cut(['a', 'c'], ['b', 'c'])
     cluster.elect('a')

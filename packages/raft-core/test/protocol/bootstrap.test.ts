@@ -2,6 +2,7 @@ import { describe, expect, test } from 'vitest'
 import type { Message } from '../../src/messages.ts'
 import { drawClusterId } from '../../src/protocol/cluster-id.ts'
 import { type NodeId, ORIGIN } from '../../src/types.ts'
+import { Cluster } from '../support/cluster.ts'
 import {
   appendEntries,
   type At,
@@ -96,9 +97,22 @@ describe('a new node', () => {
   })
 })
 
+test('a majority bootstraps a cluster if it trusts an empty storage, and a late member joins', () => {
+  const cluster = new Cluster(['a', 'b', 'c'], { trustsEmptyStorage: true })
+  cluster.isolate('c')
+  cluster.elect('a')
+  cluster.propose('a', 'x')
+  cluster.stabilize()
+  expect(cluster.at('a').state).toEqual(['x'])
+  cluster.heal()
+  cluster.at('a').input((raft) => raft.peerUp('c'))
+  cluster.stabilize()
+  expect(cluster.at('c').state).toEqual(['x'])
+})
+
 describe('a new node that has learned of an existing cluster', () => {
-  function blocked(): Server {
-    const a = newNode()
+  function blocked(options: ServerOptions = {}): Server {
+    const a = newNode(options)
     a.receive(reportsCluster('b'))
     return a
   }
@@ -119,13 +133,18 @@ describe('a new node that has learned of an existing cluster', () => {
   })
 
   test.each([
-    [1, false],
-    [2, true],
-  ])('votes for a candidate with %i entries: %s', (index, granted) => {
-    const request = { from: 'c', term: 2, last: [1, index] } as const
-    expect(blocked().receive(preVote(request))).toMatchObject([{ granted }])
-    expect(blocked().receive(requestVote(request))).toMatchObject([{ granted }])
-  })
+    [1, false, false],
+    [2, false, false],
+    [1, true, false],
+    [2, true, true],
+  ])(
+    'votes for a candidate with %i entries (trustsEmptyStorage: %s): %s',
+    (index, trustsEmptyStorage, granted) => {
+      const request = { from: 'c', term: 2, last: [1, index] } as const
+      for (const message of [preVote(request), requestVote(request)])
+        expect(blocked({ trustsEmptyStorage }).receive(message)).toMatchObject([{ granted }])
+    },
+  )
 
   test('bootstraps only after every member that reported it has been erased', () => {
     const a = blocked()
@@ -160,7 +179,7 @@ describe('cluster ids', () => {
   test('a leader marks its id as pending until it is committed', () => {
     const a = server()
     expect(a.lead()[0]).toMatchObject({ pendingClusterId: CLUSTER })
-    acknowledge(a, 'b')
+    acknowledge(a, 'b', 'c')
     expect(a.tick()[0]).toMatchObject({ clusterId: CLUSTER })
   })
 

@@ -7,7 +7,7 @@ import { server } from '../support/server.ts'
 test('an index beyond the end of the log cannot be committed', () => {
   const a = server({ terms: [1, 1] })
   expect(() => commitUpTo(stateOf(a.raft), 4)).toThrow('the commit index is within the log')
-  expect(a.raft.commitIndex).toBe(1)
+  expect(a.raft.commitIndex).toBe(2)
 })
 
 test('a snapshot that changes the term of the last committed entry violates an invariant', () => {

@@ -31,7 +31,7 @@ import {
   tickLeader,
   withLearners,
 } from '../support/roles.ts'
-import { Server, server, type ServerOptions } from '../support/server.ts'
+import { founded, Server, server, type ServerOptions } from '../support/server.ts'
 
 const targets = (sent: readonly Message[]) => recipients(only(sent, 'timeout-now'))
 
@@ -102,7 +102,7 @@ describe('votes', () => {
   })
 
   test.each([true, false])('an ordinary election is not a transfer (preVote: %s)', (preVote) => {
-    const a = server({}, { preVote })
+    const a = founded({}, { preVote })
     const sent = [...a.tick(10), ...a.receive(preVoteReply({ from: 'b', term: 1 }))]
     expect(only(sent, 'request-vote')).toMatchObject([{ transfer: false }, { transfer: false }])
   })
@@ -416,8 +416,7 @@ describe('leases', () => {
     ['is not shortened by a delayed reply', [1, 0], [{ id: 1, index: 2 }]],
   ])('a lease %s', (_, rounds, reads) => {
     const a = new Server({ membership: voters('a', 'b', 'c'), reads: 'lease' })
-    a.lead()
-    acknowledge(a, 'b')
+    a.found()
     a.receive(...rounds.map((round) => heartbeatReply({ from: 'b', term: 2, round })))
     a.readIndex(1)
     expect(a.reads).toEqual(reads)

@@ -161,8 +161,8 @@ describe('membership changes', () => {
   })
 
   test('a change is rejected until joint consensus has ended', () => {
-    const a = leader()
-    change(a, { type: 'remove', id: 'c' }, { type: 'add-voter', peer: peer('d') })
+    const a = leader({}, withLearners('d'))
+    change(a, { type: 'remove', id: 'c' }, { type: 'promote-learner', id: 'd' })
     a.raft.step(accepted({ from: 'b', term: 2, index: 3 }))
     expect(change(a, { type: 'remove', id: 'b' })).toMatchObject({ refused: 'pending' })
   })
@@ -237,8 +237,7 @@ describe('addresses', () => {
 
   test('a leader that is removing itself still sends its latest address', () => {
     const a = server({ members: voters('a', 'b', 'c') }, { id: 'c' })
-    a.lead()
-    a.receive(accepted({ from: 'b', to: 'c', term: 2, index: 2 }))
+    a.found()
     change(a, { type: 'remove', id: 'c' })
     expect(only(a.tick(), 'heartbeat')[0]).toMatchObject({ address: 'at-c' })
   })

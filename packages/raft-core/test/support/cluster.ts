@@ -2,7 +2,7 @@ import { expect } from 'vitest'
 import type { InstallSnapshot, Message } from '../../src/messages.ts'
 import type { LogIndex, NodeId, Term } from '../../src/types.ts'
 import { timeoutNow, voters } from './messages.ts'
-import { Server, type ServerOptions } from './server.ts'
+import { foundedDisk, Server, type ServerOptions } from './server.ts'
 
 interface Stream {
   readonly message: InstallSnapshot
@@ -11,7 +11,7 @@ interface Stream {
 
 type Which = (message: Message) => boolean
 
-/** A test cluster with manual message delivery. */
+/** A test cluster with manual message delivery. On empty disks, its first election needs every member. */
 export class Cluster {
   readonly servers: Map<NodeId, Server> = new Map()
   /** In-flight messages, oldest first. */
@@ -215,6 +215,17 @@ export class Cluster {
     if (index > raft.lastIndex || raft.termAt(index) !== entry.term)
       throw new Error(`${id} leads term ${raft.term} without ${entry.term}/${index}`)
   }
+}
+
+/** Creates a founded cluster without a leader. Every log ends at index 2, in term 1. */
+export function foundedCluster(
+  ids: readonly NodeId[],
+  options: ServerOptions | ((id: NodeId) => ServerOptions) = {},
+): Cluster {
+  return new Cluster(ids, (id) => ({
+    disk: foundedDisk(id, { members: voters(...ids) }),
+    ...(typeof options === 'function' ? options(id) : options),
+  }))
 }
 
 /**

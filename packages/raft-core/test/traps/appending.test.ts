@@ -11,7 +11,7 @@ import {
   text,
   voters,
 } from '../support/messages.ts'
-import { diskWith, Server, server } from '../support/server.ts'
+import { diskWith, founded, Server, server } from '../support/server.ts'
 
 describe('committing (§5.3, §5.4.2)', () => {
   test('a sole voter commits old entries only after persisting an entry from its current term', () => {
@@ -19,7 +19,7 @@ describe('committing (§5.3, §5.4.2)', () => {
     a.tick(10)
     a.persist()
     expect(a.raft.role).toBe('leader')
-    expect(a.raft.commitIndex).toBe(1)
+    expect(a.raft.commitIndex).toBe(2)
     a.persist()
     expect(a.raft.commitIndex).toBe(4)
   })
@@ -29,7 +29,7 @@ describe('committing (§5.3, §5.4.2)', () => {
     a.lead()
     a.receive(refused({ from: 'b', term: 2, index: 5, hint: [1, 4] }))
     expect(a.peer('b').matchIndex).toBe(0)
-    expect(a.raft.commitIndex).toBe(1)
+    expect(a.raft.commitIndex).toBe(2)
   })
 
   test('a follower acknowledges the last index in the request, even if its own log is longer', () => {
@@ -106,26 +106,26 @@ describe('committing (§5.3, §5.4.2)', () => {
   })
 
   test('a deposed leader does not commit entries when its pending disk write completes', () => {
-    const a = server()
+    const a = founded()
     a.lead()
     a.slowDisk = true
     a.propose('x')
-    a.receive(appendEntries({ from: 'c', term: 3, prev: [1, 1], entries: commands(2, 3) }))
+    a.receive(appendEntries({ from: 'c', term: 3, prev: [1, 2], entries: commands(3, 3) }))
     a.persist()
     expect(a.raft.role).toBe('follower')
-    expect(a.raft.commitIndex).toBe(1)
-    expect(a.terms).toEqual([1, 3])
+    expect(a.raft.commitIndex).toBe(2)
+    expect(a.terms).toEqual([1, 1, 3])
   })
 
   test('a new leader counts itself towards the commit quorum only once its no-op is durable', () => {
-    const a = server({}, { slowDisk: true, preVote: false })
+    const a = founded({}, { slowDisk: true, preVote: false })
     a.tick(10)
     a.persist()
     a.receive({ type: 'request-vote-reply', from: 'b', to: 'a', term: 2, granted: true })
-    a.receive(accepted({ from: 'b', term: 2, index: 2 }))
-    expect(a.raft.commitIndex).toBe(1)
-    a.persist()
+    a.receive(accepted({ from: 'b', term: 2, index: 3 }))
     expect(a.raft.commitIndex).toBe(2)
+    a.persist()
+    expect(a.raft.commitIndex).toBe(3)
   })
 
   test('an acknowledgement of entries that were never sent is ignored', () => {

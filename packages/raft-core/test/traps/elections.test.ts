@@ -11,7 +11,7 @@ import {
   vote,
   voters,
 } from '../support/messages.ts'
-import { diskWith, server } from '../support/server.ts'
+import { diskWith, founded, server } from '../support/server.ts'
 
 describe('liveness of elections (thesis 9.6, 6.2)', () => {
   test('a stale leader steps down when a reply contains a higher term', () => {
@@ -49,7 +49,7 @@ describe('liveness of elections (thesis 9.6, 6.2)', () => {
   })
 
   test('pre-votes and real votes are counted separately', () => {
-    const a = server()
+    const a = founded()
     a.tick(10)
     a.receive(vote({ from: 'b', term: 1 }), vote({ from: 'c', term: 1 }))
     expect(a.raft.role).toBe('pre-candidate')
@@ -68,7 +68,7 @@ describe('liveness of elections (thesis 9.6, 6.2)', () => {
   })
 
   test('granting a pre-vote does not reset the election timer', () => {
-    const a = server()
+    const a = founded()
     for (let tick = 1; tick < 10; tick++) {
       a.receive(preVote({ from: 'b', term: 1, last: [9, 9] }))
       a.tick()
@@ -110,7 +110,7 @@ describe('liveness of elections (thesis 9.6, 6.2)', () => {
   })
 
   test('a server that steps down without a term change keeps its vote', () => {
-    const a = server()
+    const a = founded()
     a.lead()
     a.tick(20)
     a.crash()
@@ -162,7 +162,7 @@ describe('safety of elections (§5.2, §5.4.1)', () => {
   })
 
   test('a candidate does not count its own vote from a previous term', () => {
-    const a = server({ members: voters('a', 'b', 'c') }, { slowDisk: true, preVote: false })
+    const a = founded({ members: voters('a', 'b', 'c') }, { slowDisk: true, preVote: false })
     a.tick(10)
     expect(a.raft.term).toBe(2)
     a.input((raft) => raft.campaign())
@@ -176,7 +176,7 @@ describe('safety of elections (§5.2, §5.4.1)', () => {
   })
 
   test('a candidate that stepped down is not elected when its pending disk write completes', () => {
-    const a = server({}, { slowDisk: true, preVote: false })
+    const a = founded({}, { slowDisk: true, preVote: false })
     a.tick(10)
     a.receive(heartbeat({ from: 'b', term: 2 }))
     a.persist()
@@ -184,7 +184,7 @@ describe('safety of elections (§5.2, §5.4.1)', () => {
   })
 
   test('a duplicate vote counts once', () => {
-    const a = server({ members: voters('a', 'b', 'c', 'd', 'e') }, { preVote: false })
+    const a = founded({ members: voters('a', 'b', 'c', 'd', 'e') }, { preVote: false })
     a.tick(10)
     a.receive(vote({ from: 'b', term: 2 }), vote({ from: 'b', term: 2 }))
     expect(a.raft.role).toBe('candidate')
@@ -193,7 +193,7 @@ describe('safety of elections (§5.2, §5.4.1)', () => {
   })
 
   test("only a voter's first reply counts", () => {
-    const a = server({}, { preVote: false })
+    const a = founded({}, { preVote: false })
     a.tick(10)
     a.receive(vote({ from: 'b', term: 2 }, false), vote({ from: 'b', term: 2 }))
     expect(a.raft.role).toBe('candidate')
@@ -201,7 +201,7 @@ describe('safety of elections (§5.2, §5.4.1)', () => {
 
   test('votes of learners and non-members do not count', () => {
     const members = { ...voters('a', 'b', 'c', 'l'), voters: ['a', 'b', 'c'], learners: ['l'] }
-    const a = server({ members }, { preVote: false })
+    const a = founded({ members }, { preVote: false })
     a.tick(10)
     a.receive(vote({ from: 'l', term: 2 }), vote({ from: 'z', term: 2 }))
     expect(a.raft.role).toBe('candidate')
@@ -209,7 +209,7 @@ describe('safety of elections (§5.2, §5.4.1)', () => {
   })
 
   test('a rejection never counts as a granted vote, regardless of its term', () => {
-    const a = server({}, { preVote: false })
+    const a = founded({}, { preVote: false })
     a.tick(10)
     a.receive(vote({ from: 'b', term: 2 }, false))
     expect(a.raft.role).toBe('candidate')
@@ -219,7 +219,7 @@ describe('safety of elections (§5.2, §5.4.1)', () => {
 
   test('a learner responds to vote requests', () => {
     const members = { ...voters('a', 'b', 'c'), voters: ['b', 'c'], learners: ['a'] }
-    const a = server({ members })
+    const a = founded({ members })
     expect(a.receive(preVote({ from: 'b', term: 1, last: [1, 2] }))).toMatchObject([
       { granted: true },
     ])

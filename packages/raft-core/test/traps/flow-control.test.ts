@@ -4,11 +4,10 @@ import { Cluster, ofType, to } from '../support/cluster.ts'
 import { accepted, heartbeat, heartbeatReply, only, refused, text } from '../support/messages.ts'
 import { type Server, server, type ServerOptions } from '../support/server.ts'
 
-/** Creates a leader in term 2. Follower b is up to date, and follower c has not replied yet. */
+/** Creates a leader in term 2. Both followers have its no-op entry. */
 function leader(options: ServerOptions = {}): Server {
   const a = server({}, { minBatchBytes: 0, ...options })
-  a.lead()
-  a.receive(accepted({ from: 'b', term: 2, index: 2 }))
+  a.found()
   a.takeSent()
   return a
 }
@@ -162,7 +161,6 @@ describe('flow control (thesis 10.2.1)', () => {
 
   test('the leader does not send a snapshot to an unresponsive follower', () => {
     const a = leader({ maxInflightMessages: 1 })
-    a.receive(accepted({ from: 'c', term: 2, index: 2 }))
     for (let tick = 0; tick < 20; tick++) {
       a.receive(heartbeatReply({ from: 'b', term: 2 }))
       a.tick()

@@ -36,8 +36,7 @@ describe('reads (thesis 6.4)', () => {
 
   test('a re-elected leader ignores heartbeat replies from its previous term', () => {
     const a = server()
-    a.lead()
-    a.receive(accepted({ from: 'b', term: 2, index: 2 }))
+    a.found()
     a.readIndex(1)
     a.receive(heartbeat({ from: 'c', term: 3 }))
     expect(a.reads).toEqual([{ id: 1, index: -1 }])
@@ -77,8 +76,7 @@ describe('reads (thesis 6.4)', () => {
 
   test('all reads waiting for heartbeat replies fail when leadership is lost', () => {
     const a = server()
-    a.lead()
-    a.receive(accepted({ from: 'b', term: 2, index: 2 }))
+    a.found()
     a.readIndex(1)
     a.input((raft) => {
       raft.readIndex(2)
@@ -126,8 +124,7 @@ describe('reads (thesis 6.4)', () => {
 
   test('rejects new reads while maxPendingReads reads are pending', () => {
     const a = server({}, { maxPendingReads: 3 })
-    a.lead()
-    a.receive(accepted({ from: 'b', term: 2, index: 2 }))
+    a.found()
     for (let id = 1; id <= 4; id++) a.readIndex(id)
     expect(a.reads).toEqual([{ id: 4, index: -1 }])
     a.receive(heartbeatReply({ from: 'b', term: 2, round: 3 }))

@@ -16,8 +16,7 @@ import { type Server, server, type ServerOptions } from '../support/server.ts'
 /** Creates a leader in term 2 that has committed its no-op entry. */
 function leader(options: ServerOptions = {}): Server {
   const a = server({}, options)
-  a.lead()
-  a.receive(accepted({ from: 'b', term: 2, index: 2 }))
+  a.found()
   a.takeSent()
   return a
 }
@@ -201,7 +200,7 @@ describe('a leader with a stalled disk (etcd#15247)', () => {
       ['its target', { b: 0, c: 1, d: 1, e: 1 }],
     ])('cancels its transfer if %s turns out to be slow', (_, priorities) => {
       const a = server({ members: voters('a', 'b', 'c', 'd', 'e') })
-      a.lead()
+      a.found()
       a.slowDisk = true
       a.propose('x')
       run(a, 10, { b: 1, c: 1, d: 1, e: 1 })

@@ -11,10 +11,10 @@ import {
   requestVote,
   voters,
 } from '../support/messages.ts'
-import { Server, server } from '../support/server.ts'
+import { founded, Server, server } from '../support/server.ts'
 
 test('a message that is addressed to another node is ignored', () => {
-  const a = server({ term: 2 })
+  const a = founded({ term: 2 })
   const request = requestVote({ from: 'b', term: 3, last: [2, 9] })
   expect(a.receive({ ...request, to: 'c' })).toEqual([])
   expect(a.raft.term).toBe(2)
@@ -30,6 +30,7 @@ test.each([
     const a = new Server({ membership: voters('a', 'b', 'c') })
     while (a.raft.role === 'follower') a.tick()
     const { term } = a.raft
+    a.receive(preVoteReply({ from: 'c', term }))
     if (learns) a.receive(otherCluster({ from: 'c', term, clusterId: 7 }))
     a.receive(preVoteReply({ from: 'b', term }))
     expect(a.raft.role).toBe(role)
@@ -42,8 +43,7 @@ test("a node acknowledges the leader's first entry only after writing it over it
   a.receive(appendEntries({ from: 'b', term: 1, prev: [0, 0], entries }))
   expect(only(a.persist(), 'append-entries-reply')).toEqual([])
   expect(only(a.persist(), 'append-entries-reply')).toMatchObject([{ accepted: true, index: 1 }])
-  a.crash()
-  expect(a.raft.membership.voters).toEqual(['b', 'c'])
+  expect(new Server({ disk: a.disk }).raft.membership.voters).toEqual(['b', 'c'])
 })
 
 test('a cluster id is forgotten when its entry is overwritten', () => {
