@@ -21,7 +21,6 @@ import { readScript, type Script } from './statements.ts'
 const config = JSON.parse(process.argv[2] ?? '') as MemberConfig & { readonly importFrom?: string }
 const { id, directory, importFrom } = config
 const listen = { host: HOST, port: config.raftPort }
-// A member that has lost its directory must be replaced, so only its first start may create one.
 const openStorage = () => STORAGES[config.storage](join(directory, 'raft'))
 mkdirSync(directory, { recursive: true })
 
