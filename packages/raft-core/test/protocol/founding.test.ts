@@ -120,3 +120,18 @@ test("a node that has another leader's first entry neither stops nor commits tha
   b.receive({ ...heartbeat({ from: 'c', to: 'b', term: 3 }), clusterId: 7, expectsData: true })
   expect([b.raft.leader, b.raft.commitIndex]).toEqual(['c', 1])
 })
+
+test('a leader resends its first entry if a restart has replaced it with a mistyped list', () => {
+  const cluster = new Cluster(['a', 'b', 'c'], (id) => ({
+    maxMessageBytes: 1,
+    membership: id === 'c' ? voters('a', 'c', 'x') : membership,
+  }))
+  const a = cluster.at('a')
+  cluster.campaign('a')
+  while (a.raft.role !== 'leader' || a.peer('c').matchIndex === 0) cluster.deliver()
+  expect(a.peer('c').matchIndex).toBe(1)
+  cluster.crash('c')
+  cluster.restart('c')
+  cluster.tick(5)
+  expect([a.raft.commitIndex, cluster.at('c').raft.membership]).toEqual([2, membership])
+})
