@@ -179,7 +179,7 @@ test('rejects a backup that is corrupt, is truncated or has trailing bytes', asy
     await expect(readBackup(bytes, { async restore() {} })).rejects.toThrow(RangeError)
 })
 
-test('stalled backups of replaced snapshots are not cancelled', async () => {
+test('the oldest stalled backup is cancelled if backups keep three replaced snapshots', async () => {
   const member = await start({})
   const streams = Array.from({ length: 3 }, () => member.backup()[Symbol.asyncIterator]())
   for (const stream of streams) {
@@ -190,7 +190,9 @@ test('stalled backups of replaced snapshots are not cancelled', async () => {
   const clock = virtualTime()
   const endMs = clock.now() + 2_000
   await until(() => clock.now() > endMs)
-  for (const stream of streams) expect((await stream.next()).done).toBe(false)
+  const [oldest, ...others] = streams
+  await expect(oldest!.next()).rejects.toThrow('was not read')
+  for (const stream of others) expect((await stream.next()).done).toBe(false)
 })
 
 test('a backup stream fails if the member closes', async () => {

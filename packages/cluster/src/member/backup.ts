@@ -15,7 +15,6 @@ export function streamBackup(
     yield* node.backup({
       ...options,
       signal: scope.signal,
-      mayStall: true,
       encode(position, chunks) {
         const { clusterId = 0 } = presence.sender
         return encodeBackup({ name: settings.name, clusterId, ...position }, chunks)

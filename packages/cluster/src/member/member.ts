@@ -70,7 +70,7 @@ export interface Operations {
    * Streams a checksummed backup for `restoreBackup` and `readBackup`. It includes every write
    * acknowledged before the first chunk is requested. Can be called on any member; without a
    * quorum, pass `consistency: { atLeast: 0 }`. The stream fails with the same errors as
-   * `node.read` and `node.snapshot`. It is also a Node.js `Readable`, so web frameworks can send it
+   * `node.backup`, also if its reader stalls. It is also a Node.js `Readable`, so web frameworks can send it
    * directly. To write a file, use `saveBackup`, which keeps the previous backup on failure.
    *
    * @example

@@ -37,7 +37,7 @@ export function checkWaiting(options: Waiting): void {
 
 const MORE_CALL_OPTIONS: Readonly<Record<string, readonly string[]>> = {
   changeMembership: ['expectedIndex', 'force', 'isWanted'],
-  backup: ['consistency', 'mayStall', 'encode'],
+  backup: ['consistency', 'encode'],
 }
 
 /**

@@ -52,7 +52,7 @@ export class GroupAttachment {
       seekLeader: () => scheduler.enqueue(() => raft.seekLeader()),
       stopTimers: () => this.#setPaused(true),
       startTimers: () => this.#setPaused(false),
-      backup: (waiting) => loop.backup({ ...waiting, mayStall: true }),
+      backup: (waiting) => loop.backup(waiting),
       close: () => loop.close({ handOver: false }),
       stop: (cause) => lifetime.end({ cause }),
     })

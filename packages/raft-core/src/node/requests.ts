@@ -47,12 +47,6 @@ export interface ReadOptions extends Waiting {
 /** The options of `backup`. With `consistency: { maxLagMs: Infinity }`, it needs no quorum, but may be stale. */
 export interface BackupOptions extends ReadOptions {
   /**
-   * Never cancels a stalled reader. `host.backup` and `member.backup` were released without that limit.
-   *
-   * @internal
-   */
-  readonly mayStall?: boolean
-  /**
    * Replaces the format, for `@coracle/cluster`.
    *
    * @internal

@@ -70,11 +70,11 @@ test('an idle group cancels a stalled backup of a replaced snapshot', LONG, asyn
   await expect(bytesOf(rest)).rejects.toThrow('was not read')
 })
 
-test('host.backup waits for a stalled reader of a replaced snapshot', async () => {
+test('host.backup cancels a stalled reader of a replaced snapshot', async () => {
   const { host, node } = await startUnloadingRoom()
   const rest = await begin(host.backup('room'))
   await node.propose(text('second'))
   await node.snapshot()
   await pass(620_000)
-  expect(read(await bytesOf(rest))).toContain('["first"]')
+  await expect(bytesOf(rest)).rejects.toThrow('was not read')
 })

@@ -31,7 +31,7 @@ interface Dependencies {
 }
 
 interface Reader {
-  /** The index of the snapshot that is being read, or Infinity if stalls are not timed. */
+  /** The index of the snapshot that is being read, or Infinity until it is open. */
   index: LogIndex
   /** The time since the reader received a chunk, or null while it waits for the next one. */
   stalledMs: number | null
@@ -52,11 +52,7 @@ export class Backups {
     parts.unloading?.users.push(() => this.#readers.size > 0)
   }
 
-  async *stream({
-    encode = encodeBackup,
-    mayStall,
-    ...options
-  }: BackupOptions): AsyncGenerator<Uint8Array> {
+  async *stream({ encode = encodeBackup, ...options }: BackupOptions): AsyncGenerator<Uint8Array> {
     const scope = new AbortScope(this.#parts.lifetime.signal, options.signal)
     const { signal } = scope
     signal.throwIfAborted()
@@ -65,7 +61,7 @@ export class Backups {
     signal.addEventListener('abort', () => this.#readers.delete(reader))
     try {
       const { meta, chunks } = await this.#openCurrent({ ...options, signal })
-      if (!mayStall) reader.index = meta.position.index
+      reader.index = meta.position.index
       for await (const chunk of encode(meta.position, chunks)) {
         signal.throwIfAborted()
         reader.stalledMs = 0
