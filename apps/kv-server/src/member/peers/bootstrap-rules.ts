@@ -3,6 +3,7 @@
  */
 import type { ServerConfig } from '../config/config.ts'
 import { DirectoryError } from '../data-dir/identity.ts'
+import { joinPeerUrls } from './addresses.ts'
 import { isRestoredOrigin } from './origin.ts'
 import type { PeerView, PeerViews } from './peer-views.ts'
 import { type ClusterView, hasStarted, isEstablished } from './protocol.ts'
@@ -35,6 +36,33 @@ export function findBootstrapConflict(
 /** Whether {@link findBootstrapConflict} objects to this response. */
 export function isConflict(config: ServerConfig, view: ClusterView): boolean {
   return findEarlierRun(config, view) !== null || isOtherCluster(config, view)
+}
+
+export function isSameCluster({ clusterId, origin }: ServerConfig, view: ClusterView): boolean {
+  return view.clusterId === clusterId.toString(16) && view.origin === origin
+}
+
+/**
+ * Returns the addresses of the voters that have not responded, if they are a majority together with
+ * this member. They may then be the only ones that know of its earlier run, and of the writes that it
+ * has acknowledged. Returns null if no response lists this member as a voter.
+ */
+export function listMissingWitnesses(
+  config: ServerConfig,
+  responses: readonly PeerView[],
+): readonly string[] | null {
+  const { nodeId } = config.member
+  const own = responses.filter(({ view }) => isSameCluster(config, view))
+  let witnesses: readonly string[] | null = null
+  for (const { view } of own) {
+    const voters = view.members.filter(({ isLearner }) => !isLearner)
+    if (!voters.some(({ id }) => id === nodeId)) continue
+    witnesses = voters
+      .flatMap(({ id, peerUrls }) => (id === nodeId ? [] : joinPeerUrls(peerUrls)))
+      .filter((address) => !own.some((peer) => peer.address === address))
+    if (witnesses.length === 0 || 2 * (witnesses.length + 1) <= voters.length) return []
+  }
+  return witnesses
 }
 
 function findEarlierRun({ member: { nodeId } }: ServerConfig, view: ClusterView): string | null {

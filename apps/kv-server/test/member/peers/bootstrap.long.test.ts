@@ -64,9 +64,20 @@ test('a member can start after the majority has bootstrapped the cluster', async
   const [first, second, late] = cluster.members as Three
   await Promise.all([first.restart(), second.restart()])
   await putSomewhere([first, second], 'key', 'acknowledged')
-  await first.kill()
   await late.restart()
   await expectAllHold([second, late], 'key', DATA)
+})
+
+test('a late member does not vote while a member that may have seen it before is down', async () => {
+  await using cluster = await createStoppedCluster()
+  const [first, second, late] = cluster.members as Three
+  await Promise.all([first.restart(), second.restart()])
+  await putSomewhere([first, second], 'key', 'acknowledged')
+  await Promise.all([first.kill(), second.kill()])
+  second.start()
+  await logged(late.start(), 'not voting yet')
+  expect(late.logText()).not.toContain('ready to serve client requests')
+  await expectThreeVoters([first.start(), second, late])
 })
 
 test('a member does not bootstrap if a listed peer belongs to another cluster', async () => {
@@ -109,6 +120,21 @@ test.each([[[]], [['--auto-join']]])(
     expect(await members[0].client.get('key')).toBeNull()
   },
 )
+
+test('a sole initial member that lost its data stops once its grown cluster reaches it', async () => {
+  await using cluster = await createStoppedCluster()
+  const members = cluster.members as Three
+  const [founder, ...others] = members
+  await startAlone(founder)
+  for (const member of others) await member.restart(AUTO_JOIN)
+  await eventually(() => expectThreeVoters(members))
+  await wipe(founder)
+  const alone = { flags: [`--initial-cluster=${founder.plan.name}=${founder.peerUrl}`] }
+  await logged(founder.start(alone), 'its data was lost')
+  await expectAllHold(others, 'key', DATA)
+  await Promise.all([founder, ...others].map((member) => member.kill()))
+  await logged(founder.start(alone), 'has lost entries that it acknowledged')
+})
 
 test('a member that lost its data cannot vote for a lagging member', async () => {
   await using cluster = await createCluster({ size: 3 })

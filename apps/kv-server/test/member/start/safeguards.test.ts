@@ -98,6 +98,53 @@ test('the bootstrap check rejects a snapshot from a peer that it has not queried
   expect(onSnapshot).not.toHaveBeenCalled()
 })
 
+test.each([
+  ['an initial member', true],
+  ['a joining member', false],
+])(
+  '%s votes in an existing cluster only after a possible witness responds',
+  async (_, isInitial) => {
+    const C = 'http://c:2380'
+    const config = configure(`--initial-cluster=${INITIAL_CLUSTER},c=${C}`)
+    const members = config.initialMembers.map(({ nodeId: id, peerUrls }) => ({
+      ...UNSTARTED_A,
+      id,
+      peerUrls,
+    }))
+    const view: ClusterView = {
+      format: 1,
+      clusterId: config.clusterId.toString(16),
+      members,
+      removed: [],
+    }
+    const from = members.find(({ peerUrls }) => peerUrls[0] === B)!.id
+    const [context, stop, onMessage] = [contextWith(), new AbortController(), vi.fn()]
+    let refusals = 0
+    let isWitnessUp = false
+    context.peerClient.fetchView = async ([url]) => {
+      if (url === B || isWitnessUp) return view
+      refusals += 1
+      throw new Error('refused')
+    }
+    const start = vi.fn<Transport['start']>(async () => {})
+    const gate = new BootstrapGate(config, context)
+    await gate.wrap({ start } as unknown as Transport).start({ onMessage } as never)
+    const membership = toInitialMembership(isInitial ? config.initialMembers : [])
+    const status = () => ({ id: config.member.nodeId, membership, durableIndex: 0, lastIndex: 0 })
+    const running = gate.run({ status, stopped: once(stop.signal, 'abort') } as never)
+    onTestFinished(() => stop.abort())
+
+    const request = { type: 'request-vote', from, address: B, clusterId: 7 }
+    start.mock.calls[0]![0].onMessage(request as never)
+    await expect.poll(() => refusals).toBeGreaterThan(2)
+    expect(onMessage).not.toHaveBeenCalled()
+    isWitnessUp = true
+    await expect.poll(() => onMessage.mock.calls).toEqual([[request]])
+    stop.abort()
+    expect(await running).toBeNull()
+  },
+)
+
 test("the bootstrap check fails if it cannot save a peer's report of a cluster", async () => {
   const [config, context] = [configure(), contextWith()]
   context.files.replace = () => Promise.reject(new Error('EIO'))
