@@ -33,7 +33,11 @@ export interface Catalog {
   isInUse(): boolean
 }
 
-type Snapshot = { processes: [string, Process][]; rooms: [string, readonly string[]][] }
+type Snapshot = {
+  processes: [string, Process][]
+  rooms: [string, readonly string[]][]
+  moved?: string[]
+}
 
 class CatalogState implements StateMachine<void> {
   readonly durableIndex = 0
@@ -41,6 +45,8 @@ class CatalogState implements StateMachine<void> {
   processes: Map<string, Process> = new Map()
   /** The members of each room. A deleted room has none. */
   rooms: Map<string, readonly string[]> = new Map()
+  /** The rooms that no longer have their initial members. */
+  moved: Set<string> = new Set()
   readonly #onProcesses: (processes: Iterable<Process>) => void
 
   constructor(onProcesses: (processes: Iterable<Process>) => void) {
@@ -52,14 +58,20 @@ class CatalogState implements StateMachine<void> {
   }
 
   async *snapshot(): AsyncGenerator<Uint8Array> {
-    const snapshot: Snapshot = { processes: [...this.processes], rooms: [...this.rooms] }
+    const snapshot: Snapshot = {
+      processes: [...this.processes],
+      rooms: [...this.rooms],
+      moved: [...this.moved],
+    }
     yield Buffer.from(JSON.stringify(snapshot))
   }
 
   async restore(chunks: AsyncIterable<Uint8Array>): Promise<void> {
-    const { processes, rooms } = (await json(chunks)) as Snapshot
+    const { processes, rooms, moved } = (await json(chunks)) as Snapshot
     this.processes = new Map(processes)
     this.rooms = new Map(rooms)
+    // A snapshot without the list may have moved any room.
+    this.moved = new Set(moved ?? this.rooms.keys())
     this.#onProcesses(this.processes.values())
   }
 
@@ -77,6 +89,7 @@ class CatalogState implements StateMachine<void> {
         const members = this.rooms.get(change.name) ?? []
         const moved = members.map((id) => (id === change.from ? change.to : id))
         this.rooms.set(change.name, moved)
+        this.moved.add(change.name)
         return
       }
       case 'delete-room':

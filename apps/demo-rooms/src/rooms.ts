@@ -29,6 +29,12 @@ export interface RoomsOptions extends Pick<GroupHostOptions<Room>, 'transport' |
   readonly nodeOptions?: Partial<GroupOptions>
 }
 
+interface Placement {
+  readonly members: readonly string[]
+  /** True for the members that the catalog chose first. Only those can create the room during an outage. */
+  readonly fixedMembers: boolean
+}
+
 export class Rooms implements AsyncDisposable {
   readonly host: GroupHost<Room | Catalog>
   readonly initial: readonly string[]
@@ -66,7 +72,8 @@ export class Rooms implements AsyncDisposable {
           : startRoom({ ...group, ...nodeOptions }),
     })
     const rooms = new Rooms(host, processes, options)
-    if (isInitial && options.isFirstStart) await host.create(CATALOG, rooms.initial)
+    if (isInitial && options.isFirstStart)
+      await host.create(CATALOG, rooms.initial, { fixedMembers: true })
     return rooms
   }
 
@@ -80,12 +87,12 @@ export class Rooms implements AsyncDisposable {
     checkRoomName(name)
     const room = await this.host.get(name)
     if (room !== undefined) return room as Room
-    const members = await this.#findMembers(name)
+    const { members, fixedMembers } = await this.#findPlacement(name)
     if (members.length === 0)
       throw new HttpError(410, 'the room was deleted, and its name cannot be reused')
     if (!members.includes(this.host.id)) return { members }
     try {
-      return (await this.host.create(name, members)) as Room
+      return (await this.host.create(name, members, { fixedMembers })) as Room
     } catch (error) {
       if (!(error instanceof RaftError && error.code === 'MEMBERSHIP_CHANGE_REFUSED')) throw error
       // The catalog records a move only after it has completed.
@@ -121,18 +128,19 @@ export class Rooms implements AsyncDisposable {
     return this.host.close()
   }
 
-  async #findMembers(name: string): Promise<readonly string[]> {
+  async #findPlacement(name: string): Promise<Placement> {
     const catalog = await this.readCatalog()
     const known = catalog?.state.rooms.get(name)
-    if (known !== undefined) return known
+    if (known !== undefined)
+      return { members: known, fixedMembers: !catalog?.state.moved.has(name) }
     if (this.list().length >= this.#maxRooms)
       throw new HttpError(
         409,
         `the limit of ${this.#maxRooms} rooms was reached: delete a room first`,
       )
-    if (catalog === undefined) return this.initial
+    if (catalog === undefined) return { members: this.initial, fixedMembers: false }
     await catalog.change({ type: 'add-room', name, members: this.chooseMembers(name) })
-    return this.#findMembers(name)
+    return this.#findPlacement(name)
   }
 }
 

@@ -75,12 +75,14 @@ test(
     const { start, stop, post, expectBody } = await startCluster(3)
     const name = 'café / ☕?'
     const path = `/rooms/${encodeURIComponent(name)}`
+    // A first write on each process ensures that all have been connected.
+    for (const i of [0, 1, 2]) await post(i, '/rooms/first', 'hello')
     await stop(2)
     await post(0, path, 'héllo')
     for (const i of [0, 1]) await stop(i)
     await start(1)
     await start(2)
-    await expectBody(2, 'GET /rooms', [name])
+    await expectBody(2, 'GET /rooms', ['first', name])
     await expectBody(2, `GET ${path}`, {
       messages: expect.arrayContaining([{ number: 1, text: 'héllo' }]),
     })

@@ -46,6 +46,7 @@ const host = await startGroupHost({
 await host.create(
   DEFAULT_GROUP,
   peers.map(({ id }) => id),
+  { fixedMembers: true },
 )
 
 async function open(group: string = DEFAULT_GROUP): Promise<StartedKvStore> {
@@ -61,7 +62,8 @@ const frontEnd = serve(
     open,
     listGroups: async () => host.list(),
     async createGroup(group, members) {
-      await host.create(group, members)
+      // The workload never reuses a name, and creates groups during faults.
+      await host.create(group, members, { fixedMembers: true })
     },
     moveGroup: (group, from, to) => host.move(group, { from, to }),
     deleteGroup: (group) => host.delete(group),

@@ -20,7 +20,6 @@ interface Run {
 
 export async function operateConcurrently(world: World): Promise<void> {
   const { random } = world
-  // Without faults, every process responds in time, and no name may get a second group.
   const hasFaults = random.chance(0.75)
   const deployment = new Deployment(world, random.whole(3, 5), {
     isHarsh: true,
@@ -29,8 +28,9 @@ export async function operateConcurrently(world: World): Promise<void> {
     ...drawUnloading(world, 0.5),
   })
   const operators = new Operators(deployment)
+  // With the default form of `create`, no fault may give a name a second group.
   const histories = ['a', 'b', 'c'].map(
-    (name) => new NameHistory(world, name, { mayConflict: hasFaults }),
+    (name) => new NameHistory(world, name, { mayConflict: hasFaults && random.chance(0.5) }),
   )
   const run = { deployment, operators, histories }
   for (const host of deployment.hosts)

@@ -26,8 +26,9 @@ interface Deletion {
 /** Checks the calls that concern one group name, whichever groups have that name. */
 export class NameHistory {
   readonly name: string
+  /** True if callers pass `fixedMembers` although their members vary, which can make a second group. */
+  readonly mayConflict: boolean
   readonly #world: World
-  readonly #mayConflict: boolean
   readonly #deletions: Deletion[] = []
   #acknowledged: Acknowledgement[] = []
   /** When the first replica of each cluster was created. */
@@ -38,7 +39,7 @@ export class NameHistory {
   constructor(world: World, name: string, { mayConflict }: { readonly mayConflict: boolean }) {
     this.#world = world
     this.name = name
-    this.#mayConflict = mayConflict
+    this.mayConflict = mayConflict
   }
 
   noteReplica(cluster: ClusterId, createdAtMs: number): void {
@@ -54,7 +55,7 @@ export class NameHistory {
       .slice(first < 0 ? Infinity : first)
       .find((each) => !isSame(each, lineage) && each.atMs < startMs)
     const isRelated = successor?.cluster === lineage.cluster
-    if (successor !== undefined && (isRelated || !this.#mayConflict))
+    if (successor !== undefined && (isRelated || !this.mayConflict))
       world.violated('one group per name', `two groups named ${this.name} accept writes`)
     this.#acknowledged.push({ ...lineage, write, atMs: world.clock.now })
   }

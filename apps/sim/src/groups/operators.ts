@@ -151,8 +151,9 @@ export class Operators {
     const members = [...new Set([host, ...(agreed.length > 1 ? agreed : others)])].map(
       ({ id }) => id,
     )
+    const fixedMembers = history.mayConflict && random.chance(0.7)
     await this.#call(`create ${members.join()}`, history, host, (running, signal) =>
-      running.create(history.name, members, { signal }),
+      running.create(history.name, members, { fixedMembers, signal }),
     )
   }
 

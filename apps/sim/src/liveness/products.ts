@@ -94,7 +94,7 @@ export const PRODUCTS: Readonly<Record<Plan['product'], (context: Context) => Pr
       },
     })
     if (address === founders.at(-1) && groups.list().length === 0)
-      await groups.create('group', founders)
+      await groups.create('group', founders, { fixedMembers: true })
     return await groups.stopped
   },
 

@@ -31,6 +31,8 @@ export interface HostContext<Group extends HostedGroup> {
   peers(): readonly Peer[]
   /** Whether a process is down, unresponsive or unknown. */
   readonly isLost: (process: NodeId) => boolean
+  /** Whether a process in `peers` has never reached this directory, and so may know that it replaces a lost one. */
+  readonly isUnheard: (process: NodeId) => boolean
   /** Runs background work for a group. A failure becomes a warning. */
   readonly spawn: (name: string, work: Promise<unknown>) => void
   /** Called when a replica begins to start, and when it has stopped. */

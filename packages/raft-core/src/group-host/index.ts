@@ -5,6 +5,7 @@
  */
 export { startGroupHost } from './start.ts'
 export type {
+  CreateGroupOptions,
   GroupDescription,
   GroupHostOptions,
   GroupHost,

@@ -5,7 +5,7 @@ import { StorageError } from '../../src/contracts/storage-error.ts'
 import { pass, until } from '../shared-transport/network.ts'
 import { text } from '../support/messages.ts'
 import { ListMachine } from '../support/world.ts'
-import { Directory, Hosts, startRoom } from './hosts.ts'
+import { Directory, FIXED, Hosts, startRoom } from './hosts.ts'
 
 const ABC = ['a', 'b', 'c']
 
@@ -82,6 +82,44 @@ test('a lost directory that no write count reveals does not vote without its dat
   expect(await hosts.read('a', 'room')).toEqual(['first', 'second'])
 })
 
+describe('while the only witness of a lost directory is down', () => {
+  async function expectToWaitForWitness(hosts: Hosts): Promise<void> {
+    await pass(30_000)
+    expect(hosts.at('c').status().leaderless).toEqual(['room'])
+    await hosts.start('a')
+    expect(await hosts.at('b').stopped).toMatchObject({ code: 'WRONG_STORAGE' })
+  }
+
+  test('its process does not elect a member that lacks an acknowledged write', async () => {
+    const hosts = await withRoom()
+    await hosts.stop('c')
+    await hosts.write('a', 'room', 'second')
+    await hosts.stop('ab')
+    await pass(1000)
+    // c has crashed before it saved the write count of b.
+    const record = JSON.parse(hosts.directory('c').record!) as { peers: [string][] }
+    record.peers = record.peers.filter(([id]) => id !== 'b')
+    hosts.directory('c').record = JSON.stringify(record)
+    hosts.directories.set('b', new Directory())
+    for (const id of 'bc') await hosts.start(id)
+    await expectToWaitForWitness(hosts)
+    expect(await hosts.read('c', 'room')).toEqual(['first', 'second'])
+  })
+
+  test.each(['b', 'c'])('two empty processes do not create the group again on %s', async (id) => {
+    const hosts = await withRoom()
+    await hosts.stop('abc')
+    await pass(1000)
+    for (const lost of 'bc') hosts.directories.set(lost, new Directory())
+    for (const lost of 'bc') await hosts.start(lost)
+    await hosts.at(id).create('room', ABC, FIXED)
+    await expectToWaitForWitness(hosts)
+    hosts.keepPeers('a')
+    await hosts.at('a').recover('room')
+    expect(await hosts.read('a', 'room')).toEqual(['first'])
+  })
+})
+
 test('the directory of another process is rejected', async () => {
   const hosts = await withRoom()
   await hosts.stop('bc')
@@ -93,7 +131,7 @@ test('the directory of another process is rejected', async () => {
 test('one start at a wrong location does not condemn the right directory', async () => {
   const hosts = new Hosts([...ABC, 'd'])
   for (const id of ABC) await hosts.start(id)
-  await hosts.at('a').create('room', ABC)
+  await hosts.at('a').create('room', ABC, FIXED)
   await hosts.write('a', 'room', 'first')
   await hosts.stop('c')
   await pass(1000)

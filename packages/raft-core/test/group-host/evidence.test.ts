@@ -6,7 +6,7 @@ import { collect } from '../../src/conformance/check.ts'
 import { wrapStorage } from '../../src/wrap.ts'
 import { pass, until } from '../shared-transport/network.ts'
 import { text } from '../support/messages.ts'
-import { type Directory, Hosts, startRoom } from './hosts.ts'
+import { type Directory, FIXED, Hosts, startRoom } from './hosts.ts'
 
 const ABC = ['a', 'b', 'c']
 const FAILING = { start: () => Promise.reject(new Error('too many open files')) }
@@ -124,7 +124,9 @@ describe('silence', () => {
     await hosts.at('a').move('room', { members: ['b'] })
     await until(() => hosts.storing('room') === 'b')
     await hosts.stop('b')
-    await expect(hosts.at('a').create('room', ['a'])).rejects.toMatchObject({ code: 'UNAVAILABLE' })
+    await expect(hosts.at('a').create('room', ['a'], FIXED)).rejects.toMatchObject({
+      code: 'UNAVAILABLE',
+    })
   })
 })
 
@@ -195,7 +197,7 @@ describe('recover', () => {
 
   test('gives a cluster id to a group that has never had a leader', async () => {
     const hosts = new Hosts(ABC)
-    await (await hosts.start('a')).create('room', ABC)
+    await (await hosts.start('a')).create('room', ABC, FIXED)
     hosts.keepPeers('a')
     const { node } = await hosts.at('a').recover('room')
     await hosts.write('a', 'room', 'first')
@@ -332,12 +334,12 @@ describe('an identity', () => {
   })
 
   test("keeps a replica without entries from following another group's leader", async () => {
-    const hosts = await Hosts.start('abcd')
+    const hosts = await Hosts.startConnected('abcd')
     hosts.network.partition('c')
-    await hosts.at('c').create('room', ['c', 'd'])
+    await hosts.at('c').create('room', ['c', 'd'], FIXED)
     const identity = await identityOf(hosts, 'c')
     await hosts.stop('d')
-    await hosts.at('a').create('room', ABC)
+    await hosts.at('a').create('room', ABC, FIXED)
     await hosts.write('a', 'room', 'first')
     hosts.network.heal()
     await pass(5_000)
@@ -474,7 +476,7 @@ describe('allowRollback', () => {
 
   test('rebuilds a group that has never had a leader, and gives it a cluster id', async () => {
     const hosts = new Hosts(ABC)
-    await (await hosts.start('a')).create('room', ABC)
+    await (await hosts.start('a')).create('room', ABC, FIXED)
     await hosts.stop('a')
     for (const id of ABC) await hosts.start(id, { allowRollback: true })
     await until(() => hosts.at('a').status().rollback?.groups.length === 0)
@@ -537,7 +539,7 @@ describe('allowRollback', () => {
   })
 
   test('does not vote in a group whose creation its copy has forgotten', async () => {
-    const hosts = await Hosts.start('abc')
+    const hosts = await Hosts.startConnected('abc')
     const copy = hosts.directory('c').copy()
     hosts.network.loses = ({ from, to }) =>
       hosts.storing('room').includes('b') && (from === 'b' || to === 'b')

@@ -11,7 +11,7 @@ import { Kind } from '../../src/shared-transport/packets.ts'
 import { pass, until, virtualTime } from '../shared-transport/network.ts'
 import { membershipEntry, text } from '../support/messages.ts'
 import { ListMachine } from '../support/world.ts'
-import { startRoom } from './hosts.ts'
+import { FIXED, startRoom } from './hosts.ts'
 import { unwritten, gone, NONE, peersOf, running, stopped, view } from './reports.ts'
 import { startMember, startScripted } from './scripted-peer.ts'
 
@@ -162,7 +162,7 @@ describe('a host reports', () => {
   test('a call until the last concurrent one has ended', async () => {
     const { hosts, a, b } = await startScripted()
     hosts.network.partition('c')
-    const first = a.create('room', ['a'])
+    const first = a.create('room', ['a'], FIXED)
     await pass(500)
     const second = Promise.allSettled([a.restore('room', stream([]))])
     expect((await b.tell()).claims).toEqual([expect.any(String), 'restore'])
@@ -253,9 +253,9 @@ describe('create', () => {
     hosts.network.partition('c')
     await until(() => a.status().rollback?.awaitedPeers.join() === 'c')
     b.report = null
-    await expect(a.create('room', ['a'])).rejects.toThrow('b and c did not respond')
+    await expect(a.create('room', ['a'], FIXED)).rejects.toThrow('b and c did not respond')
     a.setPeers(peersOf('ab'))
-    await a.create('room', ['a'])
+    await a.create('room', ['a'], FIXED)
   })
 
   test('contacts only the members before it resolves', async () => {

@@ -6,7 +6,7 @@ import { pass, until, virtualTime } from '../shared-transport/network.ts'
 import { Disk } from '../support/disk.ts'
 import { text } from '../support/messages.ts'
 import { ListMachine, TestStorage } from '../support/world.ts'
-import { Hosts, startRoom } from './hosts.ts'
+import { FIXED, Hosts, startRoom } from './hosts.ts'
 
 const ABC = ['a', 'b', 'c']
 const FAILING = { start: () => Promise.reject(new Error('too many open files')) }
@@ -51,11 +51,63 @@ describe('create', () => {
     expect(hosts.storing('room')).toBe('abc')
   })
 
-  test('reports a conflict that it could not prevent when the two sides meet', async () => {
-    const hosts = await Hosts.start('abcde')
+  test('makes no second group while the members of the first are partitioned', async () => {
+    const hosts = await withRoom('abcd', ['a', 'b'])
     hosts.network.partition('ab')
-    await hosts.at('a').create('room', ABC)
-    await hosts.at('d').create('room', ['c', 'd', 'e'])
+    await expect(hosts.at('c').create('room', ['c', 'd'])).rejects.toMatchObject({
+      code: 'UNAVAILABLE',
+      message: expect.stringContaining('nothing was changed, because a and b did not respond'),
+    })
+    expect(hosts.storing('room')).toBe('ab')
+  })
+
+  test('waits for a process that connects late', async () => {
+    const hosts = new Hosts(['a', 'b'])
+    await hosts.start('a')
+    await pass(5_000)
+    const creating = hosts.at('a').create('room', ['a', 'b'])
+    await Promise.all([creating, pass(500).then(() => hosts.start('b'))])
+    expect(hosts.storing('room')).toBe('ab')
+  })
+
+  test('returns an existing group while a process is down', async () => {
+    const hosts = await withRoom('abcd')
+    await hosts.stop('acd')
+    await hosts.start('a')
+    for (const id of 'ab') await hosts.at(id).create('room', ABC)
+    expect(await hosts.read('a', 'room')).toEqual(['first'])
+  })
+
+  test('joins an existing group while a process is down, if it has missed the creation', async () => {
+    const hosts = await Hosts.startConnected('abc')
+    await hosts.stop('c')
+    await hosts.at('a').create('room', ABC, FIXED)
+    await hosts.write('a', 'room', 'first')
+    await hosts.stop('a')
+    await (await hosts.start('c')).create('room', ABC)
+    expect(await hosts.read('c', 'room')).toEqual(['first'])
+  })
+
+  test('with fixedMembers needs only a majority, also after processes without groups restart', async () => {
+    const hosts = await Hosts.startConnected('abc')
+    await hosts.stop('abc')
+    for (const id of 'ab') await hosts.start(id)
+    await hosts.at('a').create('room', ABC, FIXED)
+    await hosts.write('a', 'room', 'first')
+    expect(await hosts.read('b', 'room')).toEqual(['first'])
+  })
+
+  test('rejects a fixedMembers that is not a boolean', async () => {
+    const hosts = await Hosts.start('a')
+    const creating = hosts.at('a').create('room', ['a'], { fixedMembers: 'false' as never })
+    await expect(creating).rejects.toThrow(TypeError)
+  })
+
+  test('reports a conflict that it could not prevent when the two sides meet', async () => {
+    const hosts = await Hosts.startConnected('abcde')
+    hosts.network.partition('ab')
+    await hosts.at('a').create('room', ABC, FIXED)
+    await hosts.at('d').create('room', ['c', 'd', 'e'], FIXED)
     await Promise.all([hosts.write('a', 'room', 'left'), hosts.write('d', 'room', 'right')])
     hosts.network.heal()
     await until(() => hosts.warnings.length > 0)
@@ -66,7 +118,7 @@ describe('create', () => {
   test('deleting one of two groups of a name keeps the other, and warns of it', async () => {
     const hosts = await withRoom('abcd')
     hosts.network.partition('d')
-    await hosts.at('d').create('room', ['d'])
+    await hosts.at('d').create('room', ['d'], FIXED)
     await hosts.write('d', 'room', 'duplicate')
     hosts.network.heal()
     await pass(2_000)
@@ -92,7 +144,7 @@ describe('create', () => {
     const hosts = await withRoom('abcd')
     await hosts.at('a').delete('room')
     hosts.network.partition('d')
-    for (const id of callers) await hosts.at(id).create('room', ['b', 'c', 'd'])
+    for (const id of callers) await hosts.at(id).create('room', ['b', 'c', 'd'], FIXED)
     hosts.network.heal()
     await pass(20_000)
     await hosts.write('d', 'room', 'second')
@@ -103,9 +155,9 @@ describe('create', () => {
     const hosts = await withRoom('abcd')
     await hosts.at('a').delete('room')
     hosts.network.partition('d')
-    await hosts.at('a').create('room', ['a'])
+    await hosts.at('a').create('room', ['a'], FIXED)
     await hosts.write('a', 'room', 'kept')
-    await hosts.at('d').create('room', ['b', 'c', 'd'])
+    await hosts.at('d').create('room', ['b', 'c', 'd'], FIXED)
     hosts.network.heal()
     await pass(20_000)
     expect(['b', 'c', 'd'].flatMap((id) => hosts.at(id).list())).toEqual([])
@@ -121,10 +173,10 @@ describe('create', () => {
     await hosts.at('a').create('room', ['a'])
     await hosts.at('a').delete('room')
     await hosts.stop('acde')
-    await hosts.at('b').create('room', members)
+    await hosts.at('b').create('room', members, FIXED)
     await hosts.stop('b')
     for (const id of 'cde') await hosts.start(id)
-    await hosts.at('c').create('room', members)
+    await hosts.at('c').create('room', members, FIXED)
     await hosts.write('c', 'room', 'kept')
     await hosts.stop('cde')
     for (const id of 'ab') await hosts.start(id)
@@ -140,15 +192,16 @@ describe('create', () => {
   test('a partitioned call does not take a member without entries from another group', async () => {
     const hosts = await withRoom('abcdef', ['a', 'd'])
     await hosts.at('a').delete('room')
+    await pass(500)
     await hosts.stop('acdef')
-    await hosts.at('b').create('room', ['b', 'e', 'f'])
+    await hosts.at('b').create('room', ['b', 'e', 'f'], FIXED)
     await hosts.stop('b')
     for (const id of 'ef') await hosts.start(id)
-    await hosts.at('e').create('room', ['b', 'e', 'f'])
+    await hosts.at('e').create('room', ['b', 'e', 'f'], FIXED)
     await hosts.write('e', 'room', 'kept')
     await hosts.stop('ef')
     await hosts.start('c')
-    await hosts.at('c').create('room', ['a', 'b', 'c', 'd'])
+    await hosts.at('c').create('room', ['a', 'b', 'c', 'd'], FIXED)
     for (const id of 'abd') await hosts.start(id)
     await pass(10_000)
     for (const id of 'ef') await hosts.start(id)
@@ -160,10 +213,10 @@ describe('create', () => {
     const hosts = await withRoom('abcde', ['a', 'b'])
     await hosts.at('a').delete('room')
     await hosts.stop('abce')
-    await hosts.at('d').create('room', ['d', 'e'])
+    await hosts.at('d').create('room', ['d', 'e'], FIXED)
     await hosts.stop('d')
     await hosts.start('c')
-    await hosts.at('c').create('room', ABC)
+    await hosts.at('c').create('room', ABC, FIXED)
     for (const id of 'abd') await hosts.start(id)
     const peers = [...ABC, 'd'].map((id) => ({ id, address: id }))
     for (const { id } of peers) hosts.at(id).setPeers(peers)
@@ -180,7 +233,7 @@ describe('create', () => {
         'backup',
       )
       hosts.network.partition('c')
-      await hosts.at('c').create('room', ['a', 'c'])
+      await hosts.at('c').create('room', ['a', 'c'], FIXED)
       await pass(100_000)
       hosts.network.heal()
       await pass(20_000)
@@ -198,7 +251,7 @@ describe('create', () => {
     await hosts.at('a').create('room', ['a', 'b'])
     await hosts.at('a').delete('room')
     hosts.network.partition('c')
-    await hosts.at('c').create('room', ['b', 'c'])
+    await hosts.at('c').create('room', ['b', 'c'], FIXED)
     failures = 1
     hosts.network.heal()
     await pass(20_000)
@@ -208,11 +261,11 @@ describe('create', () => {
   })
 
   test('does not wait for a silent process, which joins when it returns', async () => {
-    const hosts = await Hosts.start('abc')
+    const hosts = await Hosts.startConnected('abc')
     hosts.network.partition('c')
     await pass(5_000)
     const startMs = virtualTime().now()
-    await hosts.at('a').create('room', ABC)
+    await hosts.at('a').create('room', ABC, FIXED)
     await hosts.write('a', 'room', 'first')
     expect(virtualTime().now() - startMs).toBeLessThan(1_000)
     await pass(10_000)
@@ -327,7 +380,7 @@ describe('delete', () => {
     await hosts.stop('c')
     await hosts.at('d').delete('room')
     expect(hosts.storing('room')).toBe('c')
-    await hosts.at('a').create('room', ABC)
+    await hosts.at('a').create('room', ABC, FIXED)
     await hosts.write('a', 'room', 'second')
     await hosts.start('c')
     await pass(5_000)
@@ -338,7 +391,7 @@ describe('delete', () => {
     const hosts = await withRoom('abcd')
     await hosts.stop('c')
     await hosts.at('a').delete('room')
-    await hosts.at('d').create('room', ['c', 'd'])
+    await hosts.at('d').create('room', ['c', 'd'], FIXED)
     await hosts.stop('ab')
     await hosts.start('c')
     await pass(10_000)
@@ -373,7 +426,7 @@ describe('delete', () => {
     const hosts = await Hosts.start('ab')
     for (const caller of ['a', ...Array<string>(9).fill('b'), 'a']) {
       hosts.network.partition('a')
-      await hosts.at('b').create('room', ['b'])
+      await hosts.at('b').create('room', ['b'], FIXED)
       await hosts.write('b', 'room', 'first')
       hosts.network.heal()
       await pass(2_000)
@@ -386,7 +439,7 @@ describe('delete', () => {
     async function withDuplicate(): Promise<Hosts> {
       const hosts = await withRoom('abc', ['a'])
       hosts.network.partition('a')
-      await hosts.at('b').create('room', ['b', 'c'])
+      await hosts.at('b').create('room', ['b', 'c'], FIXED)
       await hosts.write('b', 'room', 'duplicate')
       hosts.network.heal()
       await pass(3_000)
@@ -445,7 +498,7 @@ describe('delete', () => {
     await hosts.stop('c')
     hosts.network.heal()
     await hosts.at('a').delete('room')
-    await hosts.at('a').create('room', ['a', 'b'])
+    await hosts.at('a').create('room', ['a', 'b'], FIXED)
     await hosts.write('a', 'room', 'later')
     await hosts.start('c')
     await pass(10_000)
@@ -453,9 +506,9 @@ describe('delete', () => {
   })
 
   test('of an earlier group spares a later replica that cannot start', async () => {
-    const hosts = await Hosts.start('abcd')
+    const hosts = await Hosts.startConnected('abcd')
     await hosts.stop('c')
-    await hosts.at('a').create('room', ABC)
+    await hosts.at('a').create('room', ABC, FIXED)
     await hosts.write('a', 'room', 'earlier')
     await hosts.at('a').delete('room')
     await hosts.start('c')
@@ -483,7 +536,7 @@ describe('delete', () => {
     const hosts = await withRoom('abc')
     await hosts.stop('c')
     await hosts.at('a').delete('room')
-    await hosts.at('a').create('room', ABC)
+    await hosts.at('a').create('room', ABC, FIXED)
     await hosts.start('c', {
       start: (options, name) => pass(5000).then(() => startRoom(options, name)),
     })

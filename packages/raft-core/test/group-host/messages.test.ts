@@ -4,7 +4,7 @@ import type { GroupOptions } from '../../src/group-host/index.ts'
 import type { Heartbeat } from '../../src/messages.ts'
 import { Kind } from '../../src/shared-transport/packets.ts'
 import { pass, until } from '../shared-transport/network.ts'
-import { Hosts, startRoom } from './hosts.ts'
+import { FIXED, Hosts, startRoom } from './hosts.ts'
 import { peersOf, running, view } from './reports.ts'
 import { type Options, ScriptedPeer, startMember, startScripted } from './scripted-peer.ts'
 
@@ -133,10 +133,10 @@ describe('a process without a host', () => {
 
   test('neither brings back a deleted group, nor joins a later one of its name', async () => {
     const { a, b } = await startMixed()
-    await a.create('room', ['a'])
+    await a.create('room', ['a'], FIXED)
     await a.delete('room')
     await b.send(heartbeat(0))
-    await expect(a.create('room', ['a', 'b'])).rejects.toThrow('and b does not')
+    await expect(a.create('room', ['a', 'b'], FIXED)).rejects.toThrow('and b does not')
     expect(a.list()).toEqual([])
   })
 
@@ -144,7 +144,7 @@ describe('a process without a host', () => {
     'makes a group of %s count as unmarked only if it is a member',
     async (members) => {
       const { hosts, a } = await startMixed()
-      await a.create('room', members.split(''))
+      await a.create('room', members.split(''), FIXED)
       expect(record(hosts).predatesHost).toBe(members === 'ab')
     },
   )

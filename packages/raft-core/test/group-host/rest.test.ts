@@ -5,7 +5,7 @@ import type { GroupHostOptions } from '../../src/group-host/index.ts'
 import { formatMetrics } from '../../src/index.ts'
 import { pass, until } from '../shared-transport/network.ts'
 import { read } from '../support/messages.ts'
-import { Hosts, type Room, startRoom } from './hosts.ts'
+import { FIXED, Hosts, type Room, startRoom } from './hosts.ts'
 
 type Options = Partial<GroupHostOptions<Room>>
 
@@ -148,13 +148,13 @@ describe('if a member has another group of the same name', () => {
     const started = await startGroups([], options, ids)
     const { hosts, launch } = started
     await hosts.stop('c')
-    await hosts.at('a').create('room', ['a', 'b'])
+    await hosts.at('a').create('room', ['a', 'b'], FIXED)
     await hosts.write('a', 'room', 'first')
     const { node } = (await hosts.at((await hosts.at('a').describe('room'))!.leader!).get('room'))!
     await node.changeMembership([{ type: 'add-learner', peer: { id, address: 'c' } }])
     await hosts.stop('ab')
     await launch('c')
-    await hosts.at('c').create('room', ['c'])
+    await hosts.at('c').create('room', ['c'], FIXED)
     await hosts.write('c', 'room', 'other')
     for (const each of 'ab') await launch(each)
     await pass(20_000)
@@ -218,7 +218,7 @@ test('recover waits for a survivor that loads slowly', async () => {
 test('a new replica catches up if it can start only after the others were unloaded', async () => {
   const { hosts, launch } = await startGroups([])
   await hosts.stop('c')
-  await hosts.at('a').create('room', ABC)
+  await hosts.at('a').create('room', ABC, FIXED)
   await hosts.write('a', 'room', 'first')
   await launch('c', { start: () => Promise.reject(new Error('broken')) })
   await pass(10_000)

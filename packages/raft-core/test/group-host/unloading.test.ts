@@ -5,7 +5,7 @@ import type { GroupHostOptions } from '../../src/group-host/index.ts'
 import type { Message } from '../../src/index.ts'
 import { pass, until, virtualTime } from '../shared-transport/network.ts'
 import { text } from '../support/messages.ts'
-import { Hosts, type Room, startRoom } from './hosts.ts'
+import { FIXED, Hosts, type Room, startRoom } from './hosts.ts'
 
 type Options = Partial<GroupHostOptions<Room>>
 
@@ -92,7 +92,7 @@ test(
 test('the status shows no healthy moment before a process has caught up', async () => {
   const { hosts, launch } = await startUnloaded()
   await hosts.stop('c')
-  await hosts.at('a').create('new', ABC)
+  await hosts.at('a').create('new', ABC, FIXED)
   await until(() => hosts.at('a').status().unloaded + hosts.at('b').status().unloaded === 4)
   await launch('c')
   const isHealthy = (id: string): boolean => {
@@ -304,7 +304,7 @@ describe.each(PEERS.slice(0, scaled(1, Infinity)))(
     })
 
     test('a creation creates its replica', async () => {
-      const hosts = await miss((each) => each.at('a').create('new', ABC), false)
+      const hosts = await miss((each) => each.at('a').create('new', ABC, FIXED), false)
       expect(hosts.storing('new')).toBe('abc')
     })
   },

@@ -86,9 +86,9 @@ async function startHost(config: MemberConfig): Promise<Member> {
       }),
   })
   return {
-    kv: await host.create('main', members),
+    kv: await host.create('main', members, { fixedMembers: true }),
     async withGroup(name, use) {
-      await use(await host.create(name, members))
+      await use(await host.create(name, members, { fixedMembers: true }))
       await host.delete(name)
     },
   }

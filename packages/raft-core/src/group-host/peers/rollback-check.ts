@@ -28,6 +28,8 @@ interface ProcessRecord {
   readonly peers: readonly (readonly [NodeId, WriteCount])[]
   /** The counts beyond this directory that `allowRollback` has accepted. A peer may send one again. */
   readonly accepted?: readonly (readonly [NodeId, WriteCount])[]
+  /** The peers that have passed the check, but have no count because they have no groups. */
+  readonly heard?: readonly NodeId[] | undefined
   /** The peers whose counts come from a restored copy, and have not been confirmed since. */
   readonly copied?: readonly NodeId[]
   /** True since a restore. Releases before 0.11 drop this field, because their tokens have no timeline. */
@@ -77,6 +79,7 @@ export class RollbackCheck {
   readonly #counts: Map<NodeId, WriteCount>
   #savedCounts: ReadonlyMap<NodeId, WriteCount>
   readonly #copied: Set<NodeId>
+  readonly #heard: Set<NodeId>
   /** The run of this process that each peer has named last, and that was found in the directory. */
   readonly #checked = new Map<NodeId, number>()
   readonly #accepted: Map<NodeId, WriteCount>
@@ -127,6 +130,7 @@ export class RollbackCheck {
     this.#counts = new Map(peers)
     this.#savedCounts = new Map(peers)
     this.#copied = new Set(this.isOldCopy ? this.#counts.keys() : stored.copied)
+    this.#heard = new Set([...this.#counts.keys(), ...(stored.heard ?? [])])
     this.#accepted = new Map(accepted)
     this.rollback = this.isOldCopy ? undefined : rollback
   }
@@ -175,6 +179,8 @@ export class RollbackCheck {
     }
     this.isChanged ||= this.isRestoring && !this.#settled.has(peer)
     if (this.rollback !== undefined) return false
+    this.isChanged ||= !this.#heard.has(peer)
+    this.#heard.add(peer)
     // A restore waits for the peer's save, because its crash would bring back a run that was not accepted.
     if (this.isSettled(peer) || source !== Source.memory) this.#checked.set(peer, ours[0])
     if (theirs[0] !== NO_COUNT[0]) this.#noteCount(peer, theirs, checkedRun)
@@ -223,11 +229,13 @@ export class RollbackCheck {
   async save(): Promise<void> {
     this.isChanged = false
     const checked = new Set([...this.#settled, ...this.#checked.keys()])
+    const heard = [...this.#heard].filter((peer) => !this.#counts.has(peer))
     const record = {
       id: this.#id,
       runs: this.#runs,
       peers: [...this.#counts],
       accepted: [...this.#accepted],
+      heard: heard.length > 0 ? heard : undefined,
       copied: [...this.#copied],
       hasTimeline: this.#hasTimeline,
       rollback: this.rollback,
@@ -244,6 +252,11 @@ export class RollbackCheck {
   /** Whether a start without `allowRollback` would accept this peer's count. */
   isSettled(peer: NodeId): boolean {
     return !this.isRestoring || peer === this.#id || this.#settled.has(peer)
+  }
+
+  /** Whether a stamp of this peer has ever passed the check of this directory. */
+  hasHeardFrom(peer: NodeId): boolean {
+    return this.#heard.has(peer)
   }
 
   #reaches([run, writes]: WriteCount): boolean {
