@@ -29,6 +29,11 @@ export interface ApplyBench<Machine extends Applying> {
 }
 
 const LEAST_COMMANDS = 12
+const NO_EFFECT =
+  'no sample command has a visible effect, so the suite cannot detect a wrong state. Check that the ' +
+  'commands are valid, and either pass observe or add commands whose results depend on earlier ones'
+const SHARES_STATE =
+  'apply must be deterministic, and must return copies of any state that later commands change'
 
 export function applyBench<Machine extends Applying>(suite: {
   readonly create: () => Machine | Promise<Machine>
@@ -96,12 +101,33 @@ export function applyTests(test: TestFunction, bench: ApplyBench<Applying>): voi
   // them.
   const copies = commands.map((command) => command.data.slice())
 
+  test('the sample commands change the state', async () => {
+    for (let count = 1; count <= commands.length; count++) {
+      const [machine, empty] = [await bench.after(count), await bench.after(0)]
+      const isChanged = await bench.checkEquivalent(machine, empty, count).then(
+        () => false,
+        () => true,
+      )
+      if (isChanged) return
+    }
+    throw new Error(NO_EFFECT)
+  })
+
   test('applies committed commands in order and returns one result for each', async () => {
     const machine = await bench.after(0)
     const together = await machine.apply(commands)
     checkEqual(together.length, commands.length, 'the number of results')
     const alone = await applyEach(await bench.after(0), commands)
     checkEqual(together, alone, 'the results')
+  })
+
+  test('later commands do not change an earlier result', async () => {
+    const results = await applyEach(await bench.after(0), commands)
+    const machine = await bench.after(0)
+    for (const [at, command] of commands.entries()) {
+      const [expected] = await machine.apply([command])
+      checkEqual(results[at], expected, `${SHARES_STATE}. The result of command ${at + 1}`)
+    }
   })
 
   test('the results are values, and not promises', async () => {

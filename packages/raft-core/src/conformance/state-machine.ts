@@ -26,7 +26,8 @@ export interface StateMachineConformance<Result> {
   /**
    * At least twelve sample commands, which the suite applies in order. Choose commands whose
    * results depend on earlier commands, because the suite compares results to detect incorrect
-   * state. Include some commands that fail.
+   * state. Include some commands that fail. The suite fails if no command has an effect
+   * on later results or on `observe`.
    */
   readonly commands: readonly Uint8Array[]
   /**

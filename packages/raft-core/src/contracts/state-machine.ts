@@ -15,7 +15,8 @@ import type { LogIndex, Term } from '../types.ts'
  *
  * A new state machine must be empty. Other members rebuild the state from the log, so they never
  * receive data that was put into it by other means. To start from existing data, call
- * {@link bootstrapFromState}.
+ * {@link bootstrapFromState}. Each node and each restart needs a new instance: a node fails with a
+ * TypeError rather than apply commands to the same state twice.
  */
 export interface StateMachine<Result = unknown> {
   /**
@@ -56,7 +57,9 @@ export interface StateMachine<Result = unknown> {
   /**
    * Applies committed commands in order and returns one result for each, in the same order. The
    * result must not depend on how commands are grouped into calls, and `commands` may be empty.
-   * The results are values, and not promises: an async `apply` must await each command in turn.
+   * A result that is a promise stops the node: an async `apply` must await each command in turn.
+   * Callers receive their results after the whole call, so return copies of any state that later
+   * commands change.
    *
    * The request timeout should be at least twenty times the longest call, so by default a call should take
    * at most 0.35 s. Longer calls can cause dropped proposals and leadership transfers, even under a
@@ -102,7 +105,7 @@ export interface StateMachine<Result = unknown> {
 
   /**
    * Replaces the entire state with a snapshot. Chunk boundaries may differ from those produced by
-   * `snapshot`.
+   * `snapshot`. The node fails if this method resolves without reading from a snapshot that has data.
    *
    * With `saveSyncPoint`, this method need not be atomic or durable: the node calls it again at each
    * start until it has saved a sync point.

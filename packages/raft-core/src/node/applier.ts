@@ -64,7 +64,7 @@ export class Applier<Result> {
     this.#environment = parts.environment
     this.#recorder = parts.recorder
     this.#report = parts.report
-    this.#monitor = new ApplyMonitor(parts.stateMachine, parts.report)
+    this.#monitor = new ApplyMonitor(parts.stateMachine)
     this.#appliedTerm = parts.raft.termAt(parts.raft.appliedIndex)
     this.#changedIndex = parts.raft.appliedIndex
   }
@@ -212,6 +212,8 @@ export class Applier<Result> {
     this.#timing.endMs = startMs
     this.#timing.applyMs = 0
     if (last === undefined) return []
+    const checking = this.#monitor.beforeApply()
+    if (checking !== undefined) return checking.then(() => this.#apply(entries))
     this.#snapshots.noteCommand?.(last.index)
     let results: ReturnType<StateMachine<Result>['apply']>
     try {

@@ -63,6 +63,28 @@ function reporting(durableIndex: (database: Database) => unknown): typeof Table 
 let counter = 0
 
 test.each<[bug: string, title: string, error: RegExp, Machine: typeof Table]>([
+  [
+    'a result that is part of the state',
+    'do not change an earlier result',
+    /must return copies/,
+    class extends Table {
+      override insert(command: Command): unknown {
+        super.insert(command)
+        return this.database.rows
+      }
+    },
+  ],
+  [
+    'a decoder that rejects every sample',
+    'sample commands change the state',
+    /no sample command has a visible effect/,
+    class extends Table {
+      override insert({ index }: Command): unknown {
+        this.database.index = index
+        return 'invalid'
+      }
+    },
+  ],
   ['a durableIndex that is always 0', 'replaying', /has 2 items, and 1/, reporting(() => 0)],
   [
     'a durableIndex that counts commands',

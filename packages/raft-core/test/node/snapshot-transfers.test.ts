@@ -215,7 +215,10 @@ describe('the receiver of a snapshot', () => {
 
   test('does not apply commands that the snapshot includes, nor copy that state early', async () => {
     const machine = new ListMachine()
-    machine.restore = async () => void Object.assign(machine, { durableIndex: 6, state: ['six'] })
+    machine.restore = async (chunks) => {
+      for await (const _ of chunks);
+      Object.assign(machine, { durableIndex: 6, state: ['six'] })
+    }
     await using world = await startFollower(machine)
     const { node } = world.at('a')
     const commit = (prev: At, count: number) => {

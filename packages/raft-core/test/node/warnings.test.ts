@@ -1,4 +1,4 @@
-import { describe, expect, test } from 'vitest'
+import { expect, test } from 'vitest'
 import type { StateMachine } from '../../src/index.ts'
 import { text, voters } from '../support/messages.ts'
 import { Gate, ListMachine, watchOutcome, World } from '../support/world.ts'
@@ -164,60 +164,6 @@ test('snapshot transfers that keep failing are reported once', async () => {
   world.heal()
   await world.tick(400)
   expect(world.at('a').warnings).toEqual(once(/send a snapshot to c .*the stream broke/))
-})
-
-describe('mistakes in a state machine', () => {
-  test('promises among the results are reported once, and still reach the caller', async () => {
-    const stateMachine = machineWith({
-      apply: (commands) => commands.map(async () => 'late'),
-    })
-    await using world = await World.of(['a'], { stateMachine })
-    await write(world)
-    const [{ result }] = await Promise.all([world.at('a').node.propose(text('x')), world.settle()])
-    await expect(result).resolves.toBe('late')
-    expect(world.at('a').warnings).toEqual(once(/promises/))
-  })
-
-  async function warningsAfterReuse(
-    stateMachine: StateMachine<string>,
-    prepare = write,
-  ): Promise<string[]> {
-    await using world = await World.of(['a'], { stateMachine })
-    await prepare(world)
-    const { warnings } = await world.restart('a', { stateMachine })
-    await world.elect('a')
-    await write(world)
-    return warnings
-  }
-
-  test('a reused instance is reported once', async () => {
-    expect(await warningsAfterReuse(new ListMachine())).toEqual(once(/applied twice/))
-  })
-
-  test('an instance may be reused if a snapshot replaces its state', async () => {
-    expect(await warningsAfterReuse(new ListMachine(), takeSnapshot)).toEqual([])
-  })
-
-  test('an instance may be reused if it reports its durableIndex', async () => {
-    const machine = new ListMachine()
-    Object.defineProperty(machine, 'durableIndex', { get: () => machine.applied.at(-1) ?? 0 })
-    expect(await warningsAfterReuse(machine)).toEqual([])
-  })
-
-  test('a stateless instance may be reused, and need not read its snapshot', async () => {
-    const machine = machineWith({
-      apply: (commands) => commands.map(() => ''),
-      async *snapshot() {},
-      async restore() {},
-    })
-    for (const prepare of [write, takeSnapshot])
-      expect(await warningsAfterReuse(machine, prepare)).toEqual([])
-  })
-
-  test('a restore that ignores the data is reported', async () => {
-    const machine = machineWith({ async restore() {} })
-    expect(await warningsAfterReuse(machine, takeSnapshot)).toEqual(once(/restore read nothing/))
-  })
 })
 
 test('a restore that hangs is reported once', async () => {

@@ -43,7 +43,7 @@ export async function startInWorker<Result>(
   const { worker, thread, stopped } = connect(lifetime)
   const streams = lifetime.own(new Streams(worker))
   const warn = settings.warnings.forward
-  const machine = lifetime.own(new StateMachineHost(stateMachine, worker, streams, warn))
+  const machine = lifetime.own(new StateMachineHost(stateMachine, worker, streams))
   lifetime.own(thread)
   const space = openSpace(options, settings, lifetime)
   const requests = new Requests(settings.node)

@@ -4,7 +4,6 @@ import {
   type Command,
   type DurableStateMachine,
   type LogIndex,
-  type OnWarning,
   type StateMachine,
   type Term,
 } from '@coracle/raft-core'
@@ -37,9 +36,8 @@ export class StateMachineHost<Result> implements AsyncDisposable {
     machine: StateMachine<Result> | DurableStateMachine<Result>,
     worker: ToWorker,
     streams: Streams,
-    warn: OnWarning,
   ) {
-    this.#monitor = new ApplyMonitor(machine, warn)
+    this.#monitor = new ApplyMonitor(machine)
     this.#worker = worker
     this.#streams = streams
     worker.serve({ apply: (commands) => this.#track(this.#apply(machine, commands)) })
@@ -81,14 +79,16 @@ export class StateMachineHost<Result> implements AsyncDisposable {
   ): Promise<LogIndex> {
     let results: readonly Result[]
     try {
+      const checking = this.#monitor.beforeApply()
+      if (checking !== undefined) await checking
       const applying = machine.apply(commands)
       results = Array.isArray(applying) ? applying : await applying
+      this.#monitor.applied(checkResults(commands, results))
     } catch (error) {
       this.hasApplyFailed = true
       // The application receives this object, and not the copy that the worker's node annotates.
       throw withEntries(error, commands)
     }
-    this.#monitor.applied(checkResults(commands, results))
     const batch = new Map(commands.map(({ index }, at) => [index, results[at] as Result]))
     this.#results = [batch, ...this.#results.slice(0, 1)]
     this.appliedIndex = commands.at(-1)?.index ?? this.appliedIndex
