@@ -1,4 +1,4 @@
-import { expect, onTestFinished, test, vi } from 'vitest'
+import { expect, test, vi } from 'vitest'
 import { type RestoreMemberOptions, restoreNode, systemEnvironment } from '../../src/index.ts'
 import { encodeBackup } from '../../src/node/backup/backup-format.ts'
 import { bytesOf, streamOf } from '../support/backups.ts'
@@ -8,6 +8,7 @@ import { TestStorage, watchOutcome, World } from '../support/world.ts'
 
 const peer = (id: string) => ({ id, address: `at-${id}` })
 const membership = ['a', 'b', 'c'].map(peer)
+const HOUR_MS = 3_600_000
 const restoredAt = new Date('2026-01-01')
 const after = (ms: number) => new Date(restoredAt.getTime() + ms)
 const clock = (ms: number) => ({ ...systemEnvironment(), timeOfDay: () => after(ms).getTime() })
@@ -26,13 +27,6 @@ async function restore(
   const options = { id, membership, restoredAt, environment: clock(0), ...changes }
   await restoreNode(new TestStorage(disk), backup, options)
   return disk
-}
-
-function spyOnWarnings() {
-  const { process } = globalThis as unknown as { process: { emitWarning(text: string): void } }
-  const spy = vi.spyOn(process, 'emitWarning').mockImplementation(() => {})
-  onTestFinished(() => spy.mockRestore())
-  return () => spy.mock.calls.map(([message]) => message)
 }
 
 test.each(['abc', 'cab', 'bca'])(
@@ -129,7 +123,10 @@ test('a later restore has a higher term, and the time of an earlier one is rejec
 })
 
 test.each([
-  [{ restoredAt: undefined }, 'restoredAt must be a Date'],
+  [{ restoredAt: undefined }, 'requires restoredAt'],
+  [{ restoredAt: undefined, address: 'at-a' }, 'requires restoredAt'],
+  [{ restoredAt: after(-HOUR_MS - 1) }, 'more than an hour'],
+  [{ restoredAt: after(HOUR_MS + 1) }, 'more than an hour'],
   [{ restoredAt: restoredAt.getTime() }, 'restoredAt must be a Date'],
   [{ restoredAt: new Date('yesterday') }, 'must be the current time'],
   [{ restoredAt: new Date(restoredAt.getTime() * 1_000) }, 'must be the current time'],
@@ -168,17 +165,27 @@ test.each([
   expect(load).not.toHaveBeenCalled()
 })
 
-test('a time that is hours from the clock causes a warning', async () => {
-  const warnings = spyOnWarnings()
-  for (const hours of [-2, 1, 2]) await restore('a', { environment: clock(hours * 3_600_000) })
-  expect(warnings()).toEqual(Array(2).fill(expect.stringContaining('more than an hour')))
+test('a restore that begins within an hour may take longer', async () => {
+  let elapsedMs = HOUR_MS
+  async function* slow() {
+    for (const byte of BACKUP) {
+      yield Uint8Array.of(byte)
+      elapsedMs += HOUR_MS
+    }
+  }
+  const environment = { ...clock(0), timeOfDay: () => after(elapsedMs).getTime() }
+  const backup = slow()
+  expect((await restore('a', { backup, environment })).load()).toEqual((await restore('a')).load())
 })
 
-test('the single-member form warns that it ignores membership', async () => {
-  const [warnings, disk] = [spyOnWarnings(), new Disk()]
-  await restoreNode(new TestStorage(disk), BACKUP, { ...peer('a'), membership })
-  expect(disk.snapshot?.meta.membership.voters).toEqual(['a'])
-  expect(warnings()).toEqual([expect.stringContaining('ignores membership')])
+test('a backup whose term is ahead of the clock can be restored with a time just after it', async () => {
+  const [ahead, environment] = [after(100 * HOUR_MS), clock(100 * HOUR_MS)]
+  const { term } = (await restore('a', { restoredAt: ahead, environment })).hardState
+  const backup = await backupOf('kept', { term, index: 9 })
+  const disk = await restore('a', { backup, restoredAt: after(101 * HOUR_MS) })
+  expect(disk.hardState.term).toBeGreaterThan(term)
+  const tooLate = { backup, restoredAt: after(102 * HOUR_MS) }
+  await expect(restore('a', tooLate)).rejects.toThrow('more than an hour')
 })
 
 test.each(['membership', 'contacts'])(
