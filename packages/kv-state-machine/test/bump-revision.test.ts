@@ -110,32 +110,36 @@ describe.each([false, true])('recovering a store (on disk: %s)', (isOnDisk) => {
     expect(warnings).toEqual([])
   })
 
-  test('warns once for each recovery that did not raise the revision', async () => {
+  test('raises the revision at the next start if the recovery did not, and only once', async () => {
     const { recover, put, warnings } = createMember(isOnDisk)
-    await put()
-    await recover()
-    await put()
-    await put()
-    expect(warnings).toEqual([expect.stringContaining('firstCommands: bumpRevision()')])
-    await recover(on('2026'))
-    await put()
-    expect(warnings).toHaveLength(1)
-    await recover()
-    await put()
-    expect(warnings).toHaveLength(2)
+    let highest = await put()
+    for (const _ of [1, 2]) {
+      await recover()
+      const raised = await put()
+      expect(raised).toBeGreaterThan(highest + 1)
+      highest = await put()
+      expect(highest).toBe(raised + 1)
+    }
+    expect(warnings).toEqual([])
+  })
+
+  test('keeps the revision and the history with an amount of 0', async () => {
+    const { run, recover, put } = createMember(isOnDisk)
+    const before = await put()
+    await recover(bumpRevision({ by: 0 }))
+    expect(await put()).toBe(before + 1)
+    expect(await run((kv) => kv.get('other', { revision: before }))).not.toBeNull()
   })
 })
 
-test('a revision that an older release raised causes no warning until the next recovery', async () => {
-  const { recover, put, warnings } = createMember(false)
+test('a revision that an older release raised is kept until the next recovery', async () => {
+  const { recover, put } = createMember(false)
   await put()
   const request = { bumpRevision: NEW_YEAR }
   await recover(async () => [encodeCommand({ type: 'new-cluster', request })])
-  await put()
-  expect(warnings).toEqual([])
+  expect(await put()).toBe(NEW_YEAR + 3)
   await recover()
-  await put()
-  expect(warnings).toHaveLength(1)
+  expect(await put()).toBeGreaterThan(NEW_YEAR + 4)
 })
 
 test('a snapshot that a recovery moves to disk keeps its cluster id', async () => {

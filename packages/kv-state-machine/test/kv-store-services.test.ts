@@ -258,22 +258,20 @@ describe('a mirror', () => {
     expect(contents(mirror)).toEqual(['flag=new'])
   })
 
-  test('ends with the rejection of an async callback, which may wait for the mirror', async () => {
+  test('an async callback may wait for the mirror', async () => {
     const { kv } = await startCluster()
-    const error = new Error('bug')
-    using warn = vi.spyOn(process, 'emitWarning').mockImplementation(() => {})
+    let isDone = false
     const mirror: KvMirror = await kv.mirror('key', {
       // oxlint-disable-next-line typescript/no-misused-promises
       async onChange({ revision }) {
         await mirror.reached(revision + 1)
-        throw error
+        isDone = true
       },
     })
     await kv.put('key', '')
     await kv.put('other', '')
-    await until('the mirror has ended', () => mirror.ended.aborted)
-    expect(mirror.ended.reason).toBe(error)
-    expect(warn.mock.calls.map(([text]) => text)).toEqual([expect.stringMatching(/onChange.*bug/)])
+    await until('the callback has finished', () => isDone)
+    expect(mirror.revision).toBe(3)
   })
 
   test('does not warn if closing it aborts a callback', async () => {
@@ -423,27 +421,42 @@ describe('a mirror', () => {
     expect([...pairs.keys()]).toEqual(['a\x7f\udc80', 'ä', '\uFEFFa'])
   })
 
-  test('keeps keys apart that are not valid UTF-8, and ends with its store', async () => {
+  test('keeps keys apart that are not valid UTF-8', async () => {
     const { kv } = await startCluster()
     for (const byte of [0xfe, 0xff]) await kv.put(Uint8Array.of(byte), '')
     const mirror = await kv.mirror({ prefix: '' })
-    await kv.close()
-    expect([mirror.pairs.size, mirror.ended.reason]).toMatchObject([2, { code: 'STOPPED' }])
+    expect(mirror.pairs.size).toBe(2)
   })
 
-  test('ends with the error of its callback, and warns', async () => {
-    using warn = vi.spyOn(process, 'emitWarning').mockImplementation(() => {})
-    const { kv } = await startCluster()
-    const error = new Error('bug')
-    const mirror = await kv.mirror('key', {
-      onChange() {
-        throw error
-      },
-    })
-    await kv.put('key', '')
-    await until('the mirror has ended', () => mirror.ended.aborted)
-    expect(mirror.ended.reason).toBe(error)
-    expect(warn.mock.calls.map(([text]) => text)).toEqual([expect.stringMatching(/onChange.*bug/)])
+  test.each(['its store stops', 'its signal times out'])(
+    'rejects reads once %s, also through an earlier reference to the Map',
+    async (cause) => {
+      const { kv } = await startCluster({ onWarning() {} })
+      const { revision } = await kv.put('key', '')
+      const timeout = new AbortController()
+      const mirror = await kv.mirror('key', { signal: timeout.signal })
+      const { pairs } = mirror
+      if (cause === 'its store stops') await kv.close()
+      else timeout.abort(new DOMException('over', 'TimeoutError'))
+      await mirror.close()
+      const reads = [() => pairs.get('key'), () => pairs.size, () => [...pairs], () => pairs.keys()]
+      for (const read of reads) expect(read).toThrow(expect.objectContaining({ code: 'STOPPED' }))
+      await expect(mirror.reached(revision)).rejects.toBe(mirror.ended.reason)
+    },
+  )
+
+  test.each([
+    ['throws', () => JSON.parse('bug')],
+    ['rejects', () => Promise.reject(new Error('bug'))],
+  ])('keeps following if its callback %s, and warns each time', async (_, onChange) => {
+    const warnings: unknown[] = []
+    const { kv } = await startCluster({ onWarning: (...warning) => warnings.push(warning) })
+    const mirror = await kv.mirror('key', { onChange })
+    for (const value of ['first', 'second'])
+      await mirror.reached((await kv.put('key', value)).revision)
+    await until('both failures are reported', () => warnings.length === 2)
+    expect([mirror.pairs.get('key')?.text, mirror.ended.aborted]).toEqual(['second', false])
+    expect(warnings[1]).toEqual([expect.stringMatching(/onChange.*bug/), 'CALLBACK_FAILED'])
   })
 })
 

@@ -61,7 +61,7 @@ describe('model-based tests', () => {
       fc.property(command, fc.nat(), fc.nat(255), fc.nat(), (original, at, byte, cut) => {
         const data = encodeCommand(original).slice()
         data[at % data.length] = byte
-        const machine = kvStateMachine()
+        const machine = kvStateMachine({ stopAtUnknownCommand: false })
         for (const altered of [data, data.subarray(0, cut % (data.length + 1))]) {
           const results = machine.apply([{ index: 1, term: 1, data: altered }])
           expect(results).toHaveLength(1)

@@ -39,7 +39,7 @@ test('a rebuild raises the revision of a store with files', async () => {
   expect(await writeOnce(copy, { ...ROLLBACK, start })).toBeGreaterThan(lost)
 })
 
-test.each([0, 1])(
+test.each([0, 1, 2])(
   'a rebuild that fails after %i of its commands is completed after a restart',
   async (count) => {
     const { copy, lost } = await loseWrite()
@@ -61,13 +61,10 @@ test.each([0, 1])(
   },
 )
 
-test('a restore without bumpRevision keeps the revision', async () => {
-  const [source, target] = [
-    await startHost(new Directory()),
-    await startHost(new Directory(), { onWarning() {} }),
-  ]
+test('a restore without bumpRevision raises the revision', async () => {
+  const [source, target] = [await startHost(new Directory()), await startHost(new Directory())]
   const original = await source.create('room', ['a'])
   const restored = await target.restore('room', source.backup('room'))
   const [lost, next] = [await original.put('key', ''), await restored.put('key', '')]
-  expect(next.revision).toBe(lost.revision)
+  expect(next.revision).toBeGreaterThan(lost.revision)
 })

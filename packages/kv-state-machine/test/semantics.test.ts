@@ -80,13 +80,13 @@ describe('revisions', () => {
     applyPut(machine, 'x', '', { ignoreValue: true })
     applyPut(machine, 'x', '', { lease: 5n })
     applyCompact(machine, 99)
-    machine.apply([{ index: 1, term: 1, data: bytes('nonsense') }])
+    machine.apply([{ index: 1, term: 1, data: new Uint8Array(0) }])
     expect(machine.revision).toBe(2)
   })
 
   test('an undecodable command returns UNKNOWN_COMMAND', () => {
     const unknown = { type: 'failure', code: 'UNKNOWN_COMMAND' }
-    const machine = kvStateMachine()
+    const machine = kvStateMachine({ stopAtUnknownCommand: false })
     for (const data of [new Uint8Array(0), bytes('\x02\x00'), bytes('\x01\xff')]) {
       expect(machine.apply([{ index: 1, term: 1, data }])).toEqual([unknown])
     }

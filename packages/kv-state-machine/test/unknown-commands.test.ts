@@ -7,8 +7,8 @@ const longPut = encodeCommand({ type: 'put', request: { key, value: new Uint8Arr
 const enable = encodeCommand({ type: 'auth', request: { type: 'enable' } })
 const skipped = [{ type: 'failure', code: 'UNKNOWN_COMMAND' }]
 
-const apply = (data: Uint8Array, stopAtUnknownCommand = true) =>
-  kvStateMachine({ stopAtUnknownCommand }).apply([{ index: 7, term: 1, data }])
+const apply = (data: Uint8Array, options = {}) =>
+  kvStateMachine(options).apply([{ index: 7, term: 1, data }])
 
 describe('stopAtUnknownCommand', () => {
   test.each([
@@ -21,7 +21,7 @@ describe('stopAtUnknownCommand', () => {
     ['kind of migration command', Uint8Array.of(4, 200)],
   ])('throws instead of skipping a command from a newer release (case: unknown %s)', (_, data) => {
     expect(() => apply(data)).toThrow(/entry 7 .* later release .* upgrade this member/)
-    expect(apply(data, false)).toEqual(skipped)
+    expect(apply(data, { stopAtUnknownCommand: false })).toEqual(skipped)
   })
 
   test.each([

@@ -48,13 +48,11 @@ export interface RestoreOptions extends DataOptions {
   /**
    * Amount to add to the Raft term in the backup. Pass 0 to keep the term. By default, the new term
    * is derived from the wall clock, so that it is higher than any term used since the backup was
-   * taken.
+   * taken. With less than 1,000,000, `startKvStore` cannot detect the restore, so also pass
+   * `firstCommands: bumpRevision()`.
    */
   readonly bumpTerm?: number
-  /**
-   * Commands to commit directly after the restore. For a key-value store, pass `bumpRevision()`
-   * from `@coracle/kv-state-machine`.
-   */
+  /** Commands to commit directly after the restore, for example to advance counters that must not repeat. */
   readonly firstCommands?: FirstCommands | undefined
 }
 
@@ -65,9 +63,8 @@ export interface RecoverOptions extends DataOptions, Pick<RecoveryOptions, 'clea
    */
   readonly stateMachine?: DurableStateMachine | StateMachine
   /**
-   * Commands to commit directly after the recovery. For a key-value store, pass `bumpRevision()`
-   * from `@coracle/kv-state-machine`. If the function rejects, the member is recovered without the
-   * commands, and the recovery can be repeated.
+   * Commands to commit directly after the recovery. If the function rejects, the member is recovered
+   * without the commands, and the recovery can be repeated.
    */
   readonly firstCommands?: FirstCommands | undefined
 }

@@ -69,7 +69,7 @@ export function awaitedByMember(
     `a majority of ${voters.length} voters${listReasons(obstacles)}. Its log ${describeEnd(last)}. ` +
     'Start those voters with their data. If the majority is permanently lost, call recoverMember ' +
     'on the surviving member with the most recent log (highest term, then highest index), and start that member first. ' +
-    'With startKvStore, pass firstCommands: bumpRevision(), or fencing tokens repeat. With startEmbedded, call recoverEmbedded instead'
+    'With startEmbedded, call recoverEmbedded instead'
   )
 }
 

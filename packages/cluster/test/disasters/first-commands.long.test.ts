@@ -47,7 +47,7 @@ test('a repeated recovery with first commands still detects a peer with a newer 
 })
 
 test.each([true, false])(
-  'a restored store raises its revision or warns (bumpRevision: %s)',
+  'a restored store raises its revision (bumpRevision: %s)',
   async (isBumped) => {
     using emitWarning = vi.spyOn(process, 'emitWarning').mockImplementation(() => {})
     const original = await startStore(memoryDisk())
@@ -60,8 +60,8 @@ test.each([true, false])(
     await storage.close()
     const restored = await startStore(disk)
     expect(await restored.get('key')).toMatchObject({ text: 'saved' })
-    expect((await restored.put('key', 'new')).revision > lost.revision).toBe(isBumped)
-    expect(emitWarning).toHaveBeenCalledTimes(isBumped ? 0 : 1)
+    expect((await restored.put('key', 'new')).revision).toBeGreaterThan(lost.revision)
+    expect(emitWarning).not.toHaveBeenCalled()
   },
 )
 

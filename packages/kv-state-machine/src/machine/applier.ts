@@ -71,8 +71,7 @@ export interface ApplierParts {
 export class Applier {
   readonly #state: StateHolder
   readonly #parts: ApplierParts
-  /** Undefined if the caller made no choice, in which case unknown commands are skipped. */
-  #stopAtUnknownCommand: boolean | undefined
+  readonly #stopAtUnknownCommand: boolean
   /** Notifies the observers when the current command has been applied. */
   #notifyApplied: (succeeded: boolean) => void = () => {}
 
@@ -83,16 +82,12 @@ export class Applier {
   ) {
     this.#state = state
     this.#parts = parts
-    this.#stopAtUnknownCommand = options.stopAtUnknownCommand
-  }
-
-  stopAtUnknownCommandByDefault(): void {
-    this.#stopAtUnknownCommand ??= true
+    this.#stopAtUnknownCommand = options.stopAtUnknownCommand ?? true
   }
 
   /** Applies a command synchronously, or returns a task that applies it in batches. */
   apply(command: Command): KvResult | IoTask<KvResult> {
-    if (this.#stopAtUnknownCommand !== true) return this.#apply(command)
+    if (!this.#stopAtUnknownCommand) return this.#apply(command)
     return this.#apply(command, ({ message }) => {
       throw new UnknownCommandError(`log entry ${command.index} (${message})`)
     })

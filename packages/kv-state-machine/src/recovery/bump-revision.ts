@@ -3,10 +3,8 @@ import {
   assert,
   type Environment,
   type FirstCommands,
-  type RaftNode,
   type RecoveredData,
   systemEnvironment,
-  type Waiting,
 } from '@coracle/raft-core'
 import {
   checkInteger,
@@ -16,11 +14,10 @@ import {
 } from '@coracle/raft-core/checks'
 import { encodeCommand, ownCommand } from '../commands/command-codec.ts'
 import type { Alarm } from '../commands/types.ts'
-import type { KvStateMachine } from '../machine/contract.ts'
 import type { DurableKvStateMachine } from '../machine/durable-state-machine.ts'
 import { kvStateMachine } from '../machine/state-machine.ts'
 import { decodeSnapshot } from '../snapshot/decode-snapshot.ts'
-import { encodeCheckedTerm, hasTermJumped } from './checked-term.ts'
+import { encodeCheckedTerm } from './checked-term.ts'
 import { raiseRevision } from './raise-revision.ts'
 
 export interface BumpRevisionOptions {
@@ -42,6 +39,8 @@ const BATCH = { maxBytes: 1 << 20 }
  * tokens never repeat. They also compact the history unless `by` is 0, so that a resumed watch
  * fails with `COMPACTED` instead of missing events. A restore clears alarms, and a recovery keeps
  * them.
+ *
+ * Without this option, `startKvStore` raises the revision by the default amount at the next start.
  *
  * @example
  * await recoverMember({ location, stateMachine, firstCommands: bumpRevision() })
@@ -66,34 +65,8 @@ export function bumpRevision(options: BumpRevisionOptions = {}): FirstCommands {
   }
 }
 
-/**
- * Does the work of `bumpRevision()` on a running node, if a recovery has omitted it. Call it
- * before the store serves requests. Such a node is still the only member, so no other can serve any.
- */
-export async function bumpIfRecovered(
-  node: RaftNode,
-  {
-    stateMachine,
-    environment,
-  }: { readonly stateMachine: KvStateMachine; readonly environment: Environment },
-  waiting: Waiting,
-): Promise<void> {
-  const { term, membership } = node.status()
-  const isAlone = membership.peers.length === 1 && membership.voters.includes(node.id)
-  if (!isAlone || !hasTermJumped(stateMachine, term)) return
-  // After a crash, the record may be beyond the persisted commit index.
-  await node.read(waiting)
-  if (!hasTermJumped(stateMachine, term)) return
-  const { revision } = stateMachine
-  const amount = raiseRevision(revision, undefined, environment) - revision
-  const commands = encodeBump(amount, stateMachine.alarms())
-  await Promise.all(commands.map((command) => node.propose(command, waiting)))
-  // The record comes last, so that the next start repeats an interrupted attempt.
-  await node.propose(encodeCheckedTerm(term), waiting)
-}
-
 /** `new-cluster` deletes all alarms and cluster records, so the other commands follow it. */
-function encodeBump(amount: number, alarms: readonly Alarm[]): readonly Uint8Array[] {
+export function encodeBump(amount: number, alarms: readonly Alarm[]): readonly Uint8Array[] {
   return [
     ownCommand(encodeCommand({ type: 'new-cluster', request: { bumpRevision: amount } })),
     ...alarms.map((alarm) =>
@@ -118,7 +91,6 @@ async function findLastState(
   const store = durable ?? kvStateMachine()
   if (typeof store.revision !== 'number')
     throw new TypeError('stateMachine must be the result of durableKvStateMachine')
-  store.stopAtUnknownCommandByDefault?.()
   let applied = data.appliedIndex
   if (snapshot !== null && snapshot.position.index > applied) {
     if (durable === undefined) await store.restore(readSnapshot(storage))

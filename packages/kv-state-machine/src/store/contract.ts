@@ -299,9 +299,9 @@ export interface KvMirrorOptions extends Waiting {
   readonly consistency?: KvRangeOptions['consistency']
   /**
    * Called after each update, excluding the initial load. After a compaction, the events describe
-   * the difference from the old contents. If the callback throws or its promise rejects, the mirror
-   * stops, and `ended` aborts with that error. The mirror does not wait for the promise, so calls can
-   * overlap.
+   * the difference from the old contents. If the callback throws or its promise rejects, the store
+   * emits the warning `CALLBACK_FAILED`, and the mirror continues with the next update. The mirror does not
+   * wait for the promise, so calls can overlap.
    */
   readonly onChange?:
     | ((batch: { readonly events: readonly KvMirrorChange[]; readonly revision: number }) => void)
@@ -314,6 +314,9 @@ export interface KvMirror extends Closable {
    * The key-value pairs at `revision`, indexed by key string. In keys that are not valid UTF-8, each
    * byte above 0x7f maps to the code unit 0xdc00 + byte. The Map is stale while this member is
    * partitioned.
+   *
+   * Once the mirror has failed or its store has stopped, reading the Map throws `STOPPED`. A mirror that was
+   * closed before then keeps its last contents.
    */
   readonly pairs: ReadonlyMap<string, KvPair>
   readonly revision: number

@@ -20,7 +20,7 @@ export type Rejections = Record<'overload' | 'quota', number>
 
 export function createExecute(
   options: {
-    readonly node: RaftNode<KvResult>
+    readonly propose: RaftNode<KvResult>['propose']
     readonly stateMachine: KvStateMachine
     readonly maxPendingWrites: number
     readonly quotaBackendBytes: number
@@ -28,7 +28,7 @@ export function createExecute(
   },
   rejections: Rejections,
 ): Execute {
-  const { node, stateMachine, maxPendingWrites, quotaBackendBytes } = options
+  const { propose, stateMachine, maxPendingWrites, quotaBackendBytes } = options
   const warnIfNearlyFull = quotaWarning(options)
   let pending = 0
   let pendingBytes = 0
@@ -50,7 +50,7 @@ export function createExecute(
     pendingBytes += bytes
     try {
       const how = { isUrgent, isImmutable: true, ...(signal && { signal }) }
-      const { result } = await node.propose(encodeCommand(command), how)
+      const { result } = await propose(encodeCommand(command), how)
       if (result.type === 'failure') throw new KvError(result.code)
       return result as Extract<KvResult, Pick<typeof command, 'type'>>
     } finally {

@@ -1,0 +1,151 @@
+/**
+ * Raises the revision of a store that was recovered or restored without `bumpRevision()`, and holds back
+ * its writes until then. The command adds an amount to the revision, so only the leader proposes it.
+ */
+import {
+  type Environment,
+  RaftError,
+  type RaftNode,
+  runWhileLeader,
+  type Waiting,
+} from '@coracle/raft-core'
+import { onAbort, runAfter, sleep } from '@coracle/raft-core/internal'
+import { encodeCommand, ownCommand } from '../commands/command-codec.ts'
+import type { KvResult } from '../commands/types.ts'
+import type { KvStateMachine } from '../machine/contract.ts'
+import { encodeBump } from './bump-revision.ts'
+import {
+  encodeCheckedTerm,
+  hasTermJumped,
+  MIN_CLOCK_COUNTER,
+  mayReuseRevisions,
+} from './checked-term.ts'
+import { raiseRevision } from './raise-revision.ts'
+
+type Propose = RaftNode<KvResult>['propose']
+
+interface Parts {
+  readonly node: RaftNode<KvResult>
+  readonly stateMachine: KvStateMachine
+  readonly environment: Environment
+  readonly requestTimeoutMs: number
+  /** True if other members can join before the store has started. */
+  readonly joinsAutomatically: boolean
+}
+
+const POLL_MS = 20
+
+/**
+ * Returns the function with which the store proposes its writes. If the node is the only member, the
+ * revision is raised before this resolves. Otherwise that needs a quorum, for which a start must not wait.
+ */
+export async function guardRevisions(parts: Parts, waiting: Waiting): Promise<Propose> {
+  const { node, stateMachine } = parts
+  if (!hasTermJumped(stateMachine, node.status().term))
+    return (command, options) => node.propose(command, options)
+  const guard = new RevisionGuard(parts)
+  await guard.start(waiting)
+  return (command, options) => guard.propose(command, options)
+}
+
+class RevisionGuard {
+  readonly #parts: Parts
+  readonly #term: number
+  readonly #isAlone: boolean
+  /** Each function proposes one write. The store limits their number. */
+  readonly #held = new Set<() => void>()
+  #isOpen = false
+  #failure: unknown = null
+
+  constructor(parts: Parts) {
+    const { id, term, membership } = parts.node.status()
+    this.#parts = parts
+    this.#term = term
+    this.#isAlone = membership.peers.length === 1 && membership.voters.includes(id)
+  }
+
+  async start(waiting: Waiting): Promise<void> {
+    const { node, environment } = this.#parts
+    if (this.#isAlone) return await this.#raise(waiting)
+    runWhileLeader(node, (_, signal) => this.#raiseWithRetries(signal), { environment }).then(
+      // The node has stopped, and rejects the writes itself.
+      () => this.#open(),
+      (error: unknown) => (this.#failure = error),
+    )
+  }
+
+  propose(...[command, options]: Parameters<Propose>): ReturnType<Propose> {
+    const { node, environment, requestTimeoutMs } = this.#parts
+    this.#openIfRaised()
+    if (this.#isOpen) return node.propose(command, options)
+    return new Promise((resolve, reject) => {
+      const signal = options?.signal
+      signal?.throwIfAborted()
+      const end = (settle: () => void) => (): void => {
+        this.#held.delete(send)
+        for (const cancel of cancellations) cancel()
+        settle()
+      }
+      const send = end(() => resolve(node.propose(command, options)))
+      const abort = end(() => reject(signal?.reason))
+      const expire = end(() => reject(this.#failure ?? notRaised()))
+      const cancellations = [
+        environment.every(POLL_MS, () => this.#openIfRaised()),
+        onAbort(signal, abort),
+        runAfter(environment, requestTimeoutMs, expire),
+      ]
+      this.#held.add(send)
+    })
+  }
+
+  /**
+   * A recovery leaves one member, and a restore onto several takes its term from the clock. Any other
+   * store has served since its recovery, and an upgrade must not discard its history.
+   */
+  #mustRaise(): boolean {
+    const { stateMachine, joinsAutomatically } = this.#parts
+    const mayBeNew = this.#isAlone || joinsAutomatically || this.#term >= MIN_CLOCK_COUNTER
+    return mayBeNew && mayReuseRevisions(stateMachine, this.#term)
+  }
+
+  #openIfRaised(): void {
+    if (!this.#isOpen && !this.#mustRaise()) this.#open()
+  }
+
+  #open(): void {
+    this.#isOpen = true
+    for (const send of this.#held) send()
+  }
+
+  async #raiseWithRetries(signal: AbortSignal): Promise<void> {
+    const { stateMachine, environment } = this.#parts
+    while (hasTermJumped(stateMachine, this.#term))
+      await this.#raise({ signal }).catch((error: unknown) => {
+        if (!(error instanceof RaftError) || error.code === 'STOPPED') throw error
+        return sleep(environment, POLL_MS, signal)
+      })
+  }
+
+  async #raise(waiting: Waiting): Promise<void> {
+    const { node, stateMachine, environment } = this.#parts
+    // Unlike a read, this empty transaction also waits for the uncommitted commands of an earlier attempt.
+    const request = { compare: [], success: [], failure: [] }
+    await node.propose(ownCommand(encodeCommand({ type: 'txn', request })), waiting)
+    if (this.#mustRaise()) {
+      const { revision } = stateMachine
+      const amount = raiseRevision(revision, undefined, environment) - revision
+      const commands = encodeBump(amount, stateMachine.alarms())
+      await Promise.all(commands.map((command) => node.propose(command, waiting)))
+    }
+    // The record comes last, so that an interrupted attempt is repeated.
+    await node.propose(encodeCheckedTerm(this.#term), waiting)
+  }
+}
+
+function notRaised(): RaftError {
+  return new RaftError(
+    'PROPOSAL_DROPPED',
+    'the write was not applied, because the store was recovered or restored, and no leader has ' +
+      'raised its revision yet. Retry once a majority of the members is running',
+  )
+}
