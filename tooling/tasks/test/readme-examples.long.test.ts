@@ -58,6 +58,11 @@ async function runExample({ code, installed, modules }: Omit<Example, 'page'>): 
   return stdout
 }
 
+async function withFreePorts(code: string): Promise<string> {
+  const ports = await freePorts(3)
+  return code.replaceAll(/\b710\d\b/g, () => `${ports.pop()}`)
+}
+
 function examplesOf(page: string): Example[] {
   const text = readPage(page)
   const withImports = [text, ...readImportedPages(page)].join('\n')
@@ -82,12 +87,7 @@ test.each([...folders])(
 test('the root README example compiles and can run twice on the same data directory', async () => {
   const page = readPage('README.md')
   const cwd = await projectWith([...installedBy(page), '@types/node'])
-  const ports = await freePorts(3)
-  const code: string = findBlocks(page, ['ts'])[0]!
-  await writeFile(
-    join(cwd, 'kv.mts'),
-    code.replaceAll(/710\d/g, () => `${ports.pop()}`),
-  )
+  await writeFile(join(cwd, 'kv.mts'), await withFreePorts(findBlocks(page, ['ts'])[0]!))
   const options = { cwd, timeout: TIMEOUT_MS }
   const flags = '--strict --module nodenext --target es2022 --types node kv.mts'.split(' ')
   await run(join(root, 'node_modules/.bin/tsc'), flags, options)
@@ -100,8 +100,7 @@ test('the root README example compiles and can run twice on the same data direct
 
 test('the root README example runs on three restored directories', async () => {
   const page = readPage('README.md')
-  const ports = await freePorts(3)
-  const program = findBlocks(page, ['ts'])[0]!.replaceAll(/710\d/g, () => `${ports.pop()}`)
+  const program = await withFreePorts(findBlocks(page, ['ts'])[0]!)
   // Each module is the entire program, with some code before its shutdown.
   const moduleWith = (name: string, code: string): string =>
     `// ${name}.mts\n${program.replace('for (const { layers }', `${code}\n$&`)}`
@@ -146,8 +145,8 @@ test.each(guides.flatMap(examplesOf))(
   'code example number %$ (from $page) prints the documented output',
   { timeout: 2 * TIMEOUT_MS },
   async (example) => {
-    const { code } = example
-    const output = await runExample(example)
+    const code = await withFreePorts(example.code)
+    const output = await runExample({ ...example, code })
     const expected = code.match(/(?<=console\.log.* \/\/ ).*\n/g)?.join('')
     expect(output).toEqual(expected ?? expect.stringMatching(/ pass [1-9]/))
   },
@@ -185,4 +184,58 @@ test('the recipe for an async engine passes the conformance suite', async () => 
     })`
   const { installed, modules } = examplesOf('apps/docs/build/state-machine-recipes.md')[0]!
   expect(await runExample({ code, installed, modules })).toMatch(/ pass [1-9]/)
+})
+
+test("the state machine guide's program exits with the error that stops a node", async () => {
+  const examples = examplesOf('apps/docs/build/state-machine.md')
+  const example = examples.find(({ code }) => code.includes('node.stopped'))!
+  const code = await withFreePorts(example.code.replace('claim ada', 'release ada'))
+  // Without the handler, the ignored proposal would leave the listeners running.
+  const ignoring = code.replace(/await a\.node\.propose.*/, '$&.catch(() => new Promise(() => {}))')
+  await expect(runExample({ ...example, code: ignoring })).rejects.toMatchObject({
+    code: 1,
+    stderr: expect.stringContaining('UnknownCommandError'),
+  })
+})
+
+test('the recipe for deduplication does not repeat a command whose result is null', async () => {
+  const examples = examplesOf('apps/docs/build/state-machine-recipes.md')
+  const example = examples.find(({ code }) => code.includes('balance'))!
+  const recipe = example.code.replace('balance += amount', '(balance += amount), null')
+  const output = await runExample({ ...example, code: `${recipe}\nconsole.log(balance)` })
+  expect(output).toBe('null\nexpired 1\n6\n')
+})
+
+test("the store's recipe for retries applies each request once", async () => {
+  const page = readPage('packages/kv-state-machine/README.md')
+  const blocks: string[] = findBlocks(page, ['ts'])
+  const code = `
+    import { startKvStore } from '@coracle/kv-state-machine'
+    import { memoryStorage } from '@coracle/storage-memory'
+    import { memoryNetwork } from '@coracle/transport-memory'
+
+    const store = await startKvStore({
+      id: 'a',
+      membership: [{ id: 'a', address: '' }],
+      storage: memoryStorage(),
+      transport: memoryNetwork().transport('a'),
+    })
+    // Of five transactions, the caller loses one response, and one request arrives late.
+    let calls = 0
+    const late = []
+    async function txn(request) {
+      const fault = calls++ % 5
+      if (fault > 1) return await store.txn(request)
+      if (fault === 0) await store.txn(request)
+      else late.push(request)
+      throw new Error('unknown outcome')
+    }
+    const kv = { get: store.get, txn }
+    ${blocks.find((block) => block.includes('function increment'))}
+    const retry = (id) => increment(id).catch(() => retry(id))
+    await Promise.all(Array.from('abcdefghij', retry))
+    for (const request of late) await store.txn(request)
+    console.log((await store.get('visits')).text)
+    await store.close()`
+  expect(await runExample({ code, installed: installedBy(page), modules: [] })).toBe('10\n')
 })
