@@ -11,7 +11,6 @@ const HANDLED: ReadonlySet<unknown> = new Set<WarningCode>([
   'MEMBERSHIP_OPTION',
   'NODE_STOPPED',
   'OTHER_CLUSTER',
-  'VOTED_WITHOUT_LOG',
 ])
 
 /** The event types that were released before warnings had codes. */

@@ -43,6 +43,5 @@ export type WarningCode =
   | 'TRANSPORT_MISTAKE'
   | 'UNKNOWN_OPTION'
   | 'UNVERIFIED_STATE'
-  | 'VOTED_WITHOUT_LOG'
   | 'WEAK_LOCK'
   | 'WRITE_STALLED'

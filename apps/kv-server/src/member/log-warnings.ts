@@ -14,7 +14,6 @@ const HANDLED: ReadonlySet<unknown> = new Set<WarningCode>([
   'NODE_STOPPED',
   'OTHER_CLUSTER',
   'STATE_CORRUPTED',
-  'VOTED_WITHOUT_LOG',
 ])
 
 /** Forwards the warnings of the node and the transport to the log. */

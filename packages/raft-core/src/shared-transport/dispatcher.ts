@@ -277,7 +277,7 @@ function mayFollowPause({ type }: Message): boolean {
  * other types regularly. A heartbeat's commit index is capped at what the receiver has acknowledged.
  */
 function allowsCreation(message: Message): boolean | null {
-  if (message.type === 'heartbeat') return message.commitIndex === 0
+  if (message.type === 'heartbeat') return message.commitIndex === 0 && !message.expectsData
   if (message.type === 'pre-vote' || message.type === 'request-vote')
     return message.clusterId === undefined
   return null

@@ -61,6 +61,16 @@ test('a stopped group is reported, and may be created only if this process canno
   expect(c.stopped.at(-1)).toEqual({ name: 'room', from: 'b', mayCreate: false })
 })
 
+test('a stopped group without a host may not be created once it has formed, even under a new leader', async () => {
+  const { a, b, c, startGroup } = createCluster()
+  await startGroup('room')
+  await c.stop('room')
+  await a.node('room').transferLeadership('b')
+  await b.node('room').read()
+  await pass(2_500)
+  expect(c.stopped.at(-1)).toEqual({ name: 'room', from: 'b', mayCreate: false })
+})
+
 test.each(['group', 'process'])(
   "followers elect a leader immediately if the leader's %s stops",
   async (what) => {
