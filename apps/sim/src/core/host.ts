@@ -36,8 +36,6 @@ export class Host extends SimulatedHost<RunningKvStore, World> {
   /** The state machine of the latest start. */
   stateMachine: KvStateMachine | null = null
   readonly warnings: string[] = []
-  /** Whether the host is allowed to serve a second cluster, so that clients must avoid it. */
-  isForeign = false
   /** Set by a scenario that gives the host a lost or copied disk. */
   mayBeRejected = false
   isRejected = false
@@ -58,12 +56,12 @@ export class Host extends SimulatedHost<RunningKvStore, World> {
   }
 
   write(write: number): Promise<boolean> {
-    return succeeds(this.isForeign ? undefined : this.kv?.put(`${write}`, this.id))
+    return succeeds(this.kv?.put(`${write}`, this.id))
   }
 
   /** Returns the unwatched keys in the order of their creation, or null if the read failed. */
   async read(): Promise<readonly number[] | null> {
-    const range = this.isForeign ? undefined : this.kv?.range({ from: '0' })
+    const range = this.kv?.range({ from: '0' })
     if (range === undefined || !(await succeeds(range))) return null
     const pairs = (await range).pairs.toSorted((a, b) => a.createRevision - b.createRevision)
     const writes = pairs.map(({ keyText }) => Number(keyText))
