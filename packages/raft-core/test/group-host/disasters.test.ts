@@ -86,6 +86,9 @@ describe('while the only witness of a lost directory is down', () => {
   async function expectToWaitForWitness(hosts: Hosts): Promise<void> {
     await pass(30_000)
     expect(hosts.at('c').status().leaderless).toEqual(['room'])
+    expect(hosts.warnings.join()).toMatch(
+      /does not vote until this process has been connected to a,/,
+    )
     await hosts.start('a')
     expect(await hosts.at('b').stopped).toMatchObject({ code: 'WRONG_STORAGE' })
   }

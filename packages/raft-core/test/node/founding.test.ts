@@ -344,6 +344,30 @@ describe('a sole initial member that starts empty after its cluster has grown', 
     },
   )
 
+  test('is not stopped once it has been recovered', async () => {
+    await using world = await grow('b', 'c')
+    await (await world.start('a', alone)).node.close()
+    await recoverCluster(world.at('a').storage, { id: 'a', members: [peer('a')] })
+    await world.restart('a', alone)
+    await expectToKeepServing(world)
+  })
+
+  test('stops if its cluster has begun with a snapshot instead of a first entry', async () => {
+    await using world = await grow('b', 'c')
+    const disk = new Disk()
+    const position = { term: 1, index: 1 }
+    disk.append({
+      reset: position,
+      entries: [],
+      hardState: { term: 1, votedFor: null, commitIndex: 1 },
+    })
+    disk.snapshot = { meta: { position, ...alone, membershipIndex: 0 }, bytes: text('[]') }
+    await world.start('a', {}, disk)
+    world.heal()
+    await world.tick(40)
+    expect(await world.at('a').node.stopped).toMatchObject(FOUNDED_AGAIN)
+  })
+
   test('is not stopped if it was restored from a backup', async () => {
     await using world = await grow('b', 'c')
     await world.tick(40)

@@ -2,7 +2,7 @@ import { describe, expect, test } from 'vitest'
 import type { Message } from '../../src/messages.ts'
 import { Cluster, ofType, to } from '../support/cluster.ts'
 import { accepted, heartbeat, preVote, requestVote, vote, voters } from '../support/messages.ts'
-import { Server } from '../support/server.ts'
+import { diskWith, Server } from '../support/server.ts'
 
 const membership = voters('a', 'b', 'c')
 const isGranted = (replies: readonly Message[]): boolean =>
@@ -77,12 +77,18 @@ describe.each([preVote, requestVote])('a vote (%#)', (request) => {
     expect(isGranted(a.receive(CANDIDATES['a member of a founded cluster']))).toBe(true)
   })
 
-  test('of a member of a founded cluster is not granted to a founding candidate', () => {
-    const a = founded().at('a')
-    a.propose('x')
-    a.crash()
-    expect(isGranted(a.receive(CANDIDATES['a candidate with an uncommitted id']))).toBe(false)
-  })
+  test.each([
+    [[2, 2], false],
+    [[2, 3], true],
+    [[3, 2], true],
+  ] as const)(
+    'of a founded member for a founding candidate at %j is granted: %s',
+    (last, expected) => {
+      const a = new Server({ disk: diskWith({ terms: [2], commit: 2 }) })
+      const message = { ...request({ from: 'b', term: 5, last }), initialVoters }
+      expect(isGranted(a.receive(message))).toBe(expected)
+    },
+  )
 })
 
 test('a leader expects data of voters, of voters that are being demoted, and of learners that have replied', () => {
