@@ -258,7 +258,7 @@ describe('decoding invalid input', () => {
 
   test('rejects an oversized entry count before allocating', () => {
     const claim = encodeMessage(append([]))
-    new DataView(claim.buffer).setUint32(claim.length - 14, 0xff_ff_ff_ff, true)
+    new DataView(claim.buffer).setUint32(claim.length - 15, 0xff_ff_ff_ff, true)
     expect(() => decodeMessage(claim, ENDS)).toThrow(CodecError)
   })
 
@@ -287,12 +287,33 @@ describe('a message from an older version', () => {
 
   const REPLIES = ['heartbeat-reply', 'append-entries-reply'] as const
 
+  /** Version 12 added one trailing byte to these types. */
+  const FROM_LEADER = ['append-entries', 'heartbeat', 'install-snapshot'] as const
+
+  function asVersion11(message: Message): Uint8Array {
+    const hasFlag = FROM_LEADER.some((type) => type === message.type)
+    return encodeMessage(message)
+      .slice(0, hasFlag ? -1 : undefined)
+      .with(0, 11)
+  }
+
+  test.each(FROM_LEADER)('a version 11 %s message has no `expectsData` field', (type) => {
+    fc.assert(
+      fc.property(messageOf(type), (message) => {
+        const today = { ...message, expectsData: true } as const
+        expect(decodeMessage(encodeMessage(today), message)).toEqual(today)
+        expect(decodeMessage(asVersion11(today), message)).toEqual(message)
+      }),
+      { numRuns: 10, seed: 12 },
+    )
+  })
+
   /** Version 11 added a list to these types. It takes four bytes if it is empty. */
   const LISTING = ['pre-vote', 'request-vote', 'install-snapshot', 'other-cluster'] as const
 
   function asVersion10(message: Message): Uint8Array {
     const hasList = LISTING.some((type) => type === message.type)
-    return encodeMessage(message)
+    return asVersion11(message)
       .slice(0, hasList ? -4 : undefined)
       .with(0, 10)
   }
@@ -504,7 +525,7 @@ describe('entries', () => {
         const writer = new Writer()
         for (const each of message.entries) writeEntry(writer, each)
         const encoded = encodeMessage(message)
-        const end = encoded.length - 10
+        const end = encoded.length - 11
         expect(encoded.subarray(end - writer.length, end)).toEqual(writer.finish())
       }),
     )
@@ -537,7 +558,7 @@ function forged(entries: readonly Entry[]): Uint8Array {
   const encoded = encodeMessage(append(entries.map((_, at) => entry(5 + at, 2))))
   const view = new DataView(encoded.buffer)
   entries.forEach(({ index, term }, at) => {
-    const place = encoded.length - (entries.length - at) * (21 + 3)
+    const place = encoded.length - 11 - (entries.length - at) * (21 + 3)
     view.setBigUint64(place, BigInt(index), true)
     view.setBigUint64(place + 8, BigInt(term), true)
   })

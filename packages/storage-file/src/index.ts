@@ -30,7 +30,7 @@ export interface FileStorageOptions {
   readonly fsync?: boolean
   /**
    * Whether to initialize a missing or empty directory. If false, `load` rejects with `CORRUPT`
-   * instead, so that a member whose volume is mounted late need not be replaced. Default true.
+   * instead, so that members without their volumes cannot form a new cluster. Default true.
    */
   readonly createIfMissing?: boolean
   /**

@@ -64,7 +64,7 @@ describe.each([
     await wipe(world, 'b', options)
     await world.tick(120)
     expect(world.at('b').warnings).toEqual([
-      expect.stringMatching(/its data is lost.*replaceMember.*recoverCluster/),
+      expect.stringMatching(/its data is lost.*replaceMember.*start every stopped.*recoverCluster/),
     ])
   })
 
@@ -189,6 +189,14 @@ describe('a new cluster', () => {
     world.heal()
     for (const each of ['d', 'e']) await world.start(each, { membership: voters(...five) })
     await write(world, id, 'x')
+  })
+
+  test('explains that nodes without a membership form no cluster', async () => {
+    await using world = new World()
+    const { node } = await world.start('a', { contacts: membership.peers })
+    const proposal = watchOutcome(node.propose(text('x')))
+    await world.tick(80)
+    expect(String(proposal.error())).toContain('To create a cluster, pass membership')
   })
 
   test('warns again if it then waits for another member', async () => {

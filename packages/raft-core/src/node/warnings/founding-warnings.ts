@@ -27,11 +27,14 @@ export class FoundingWarnings {
     this.#warn = warn
   }
 
-  /** Why requests cannot succeed, or null if this node does not wait for other initial members. */
+  /** Why requests cannot succeed, or null if this node has joined a cluster. */
   get reason(): string | null {
+    const { id, lastIndex, leader, isFounding } = this.#raft
+    if (isFounding && lastIndex === 0 && leader === null)
+      return `node ${id} has no data, and waits until a leader adds it. To create a cluster, pass membership`
     if (this.#waiting === null) return null
     const { missing } = this.#waiting
-    const whom = missing === '' ? '' : `, and node ${this.#raft.id} waits for ${missing}`
+    const whom = missing === '' ? '' : `, and node ${id} waits for ${missing}`
     return `a new cluster needs all its initial members once${whom}`
   }
 
@@ -91,6 +94,7 @@ export class FoundingWarnings {
 export function adviseOnLoss(id: NodeId): string {
   return (
     `If ${id} is a member, its data is lost: check its location, or call replaceMember on the leader. ` +
-    'If too few members have data to elect a leader, call recoverCluster on one of them'
+    'If there is no leader, start every stopped member. If too few still have their data, call ' +
+    'recoverCluster on the one with the most recent log'
   )
 }
