@@ -95,7 +95,7 @@ const UNLOADING = [
 const INJECTED = 'an injected failure'
 /** The last one is correct if an initial member starts late, and a partition hides the leader. */
 const EXPECTED_WARNING = new RegExp(
-  `${INJECTED}|the temporary directory is full|does not bootstrap the group|allowRollback is set|or this one is an old copy|has not closed within|has waited a minute|other voters are healthy|no committed entry for|can(not)? catch up`,
+  `${INJECTED}|the temporary directory is full|does not bootstrap the group|Start every process once|allowRollback is set|or this one is an old copy|has not closed within|has waited a minute|other voters are healthy|no committed entry for|can(not)? catch up`,
 )
 const CONFLICT_WARNING =
   /cannot join|earlier create|another cluster|created twice|initial voters|[rR]ollback|[Aa]nother group/
