@@ -338,7 +338,7 @@ test('a diverged replica blocks reads during repair and dumps the diverged state
   await a.commands.add(100)
   await expect
     .poll(() => copy)
-    .toEqual([expect.stringContaining('state.count (200 and 100)'), { count: 200 }])
+    .toEqual([expect.stringContaining('differed at state.count, and saves'), { count: 200 }])
   expect(new Set(await Promise.all(reads))).toEqual(new Set([100]))
   factor = 1
   expect(await c.commands.add(1)).toBe(101)

@@ -1,9 +1,10 @@
 /** Saves diagnostics after a replica recovers from divergence. */
 import { writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
+import { stepToProperty } from '../codec/children.ts'
 import { decode } from '../codec/decode.ts'
-import { differenceOf } from '../codec/difference.ts'
 import type { Encoded } from '../codec/encode.ts'
+import { isSame, pack } from '../codec/packed.ts'
 import type { Settings } from '../options.ts'
 import type { Replicated } from '../state/interpreter.ts'
 import type { Alarms } from './alarms.ts'
@@ -44,11 +45,15 @@ export function reportRepair(repair: Repair, alarms: Alarms, settings: Settings)
   )
 }
 
+/** Names only the top-level field, because values and nested keys can contain user data. */
 function locate({ discarded, state, size }: Repair): string {
   if (Math.max(size.bytes, discarded.encoded?.bytes ?? Infinity) > MAX_COMPARED_BYTES) return ''
   try {
-    const path = differenceOf([discarded.state, state], 'state')
-    return path === null ? '' : `, which differed at ${path}`
+    const field = Object.keys({ ...state, ...discarded.state }).find((key) => {
+      const packField = (root: object) => pack(Reflect.get(root, key), 'state')
+      return !isSame(packField(state), packField(discarded.state))
+    })
+    return field === undefined ? '' : `, which differed at state${stepToProperty(field)}`
   } catch {
     // The diff failed because the state contains a value that cannot be encoded. The
     // `state-invalid` alarm reports that problem.
