@@ -5,7 +5,7 @@ import { recognizeCopies } from '@coracle/raft-core/internal'
  *
  * | code | applied? | details |
  * |---|---|---|
- * | `COMMAND_THREW` | up to the `throw` | `message` and `cause` describe the command's error |
+ * | `COMMAND_THREW` | no, unless `atomic` is off | `message` and `cause` describe the command's error |
  * | `UNAVAILABLE` | no | no leader, limit reached or replica stopped; retry later or elsewhere |
  * | `UPGRADE_PENDING` | no | retry once the command is deployed to all members |
  * | `KEY_REUSED` | no | the idempotency key was used with a different command or argument |

@@ -34,6 +34,7 @@ export type {
   Replica,
   ReplicaStatus,
   RunningReplica,
+  SelectOptions,
   StateIn,
 } from './replica/replica.ts'
 export { readBackup, restoreBackup } from './replica/backups.ts'

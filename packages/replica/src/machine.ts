@@ -59,6 +59,12 @@ export interface Machine<State extends object = object, Own = unknown> {
    */
   readonly inputs?: object
   /**
+   * Whether a command or `onTimer` that throws has no effect. Default true. With false, they receive
+   * the state instead of a proxy, which makes large scans much faster, but changes made before an
+   * exception remain. A new value takes effect once all members have it.
+   */
+  readonly atomic?: boolean | undefined
+  /**
    * Called when a timer expires. Like a command, the handler must be synchronous and deterministic.
    */
   onTimer?(context: Context<NoInfer<State>>, name: string): void
@@ -187,6 +193,7 @@ const FIELDS = new Set([
   'initial',
   'commands',
   'inputs',
+  'atomic',
   'onTimer',
   'previous',
   'migrate',
@@ -212,6 +219,8 @@ function check(machine: AnyMachine | undefined): asserts machine is AnyMachine {
       )
   }
   if (machine.onTimer !== undefined) checkFunction('onTimer', Reflect.get(machine, 'onTimer'))
+  if (machine.atomic !== undefined && typeof machine.atomic !== 'boolean')
+    throw new TypeError('atomic must be a boolean')
   const version = versionOf(machine)
   if (!Number.isSafeInteger(version) || version < 1)
     throw new RangeError(`version must be a positive integer, not ${version}`)

@@ -154,6 +154,7 @@ describe('a single-member cluster after an application code change', () => {
   test('starts with a warning if the snapshot contained a frozen object', async () => {
     const constant = Object.freeze({ count: 0 })
     const machine = defineMachine({
+      atomic: false,
       initial: () => ({ box: { count: 0 } }),
       commands: {
         reset: ({ state }) => void (state.box = constant),
@@ -199,7 +200,7 @@ describe('a single-member cluster after an application code change', () => {
       if (by === 1) Object.assign(state, { note: Symbol() })
       return (state.count += by)
     })
-    const first = await run('a', faulty)
+    const first = await run('a', { ...faulty, atomic: false })
     await first.commands.add(100)
     await first.commands.add(1)
     expect(first.status().alarms).toEqual([])
@@ -210,6 +211,7 @@ describe('a single-member cluster after an application code change', () => {
   test('can use a migration to remove an unsupported value from the state', async () => {
     const run = clusterOf(['a'], { electionTicks: 2 })
     const previous = defineMachine({
+      atomic: false,
       initial: () => ({ users: {} as Record<string, object> }),
       commands: { put: ({ state }, name: string) => void (state.users[name] = { name }) },
     })

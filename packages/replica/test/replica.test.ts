@@ -102,8 +102,9 @@ test('reads fail when the cluster has no quorum', async () => {
 
 test('an unencodable or large state raises an alarm without stopping the replica', async () => {
   const run = clusterOf(['a'], { snapshotEntries: 1, electionTicks: 2, warnStateBytes: 5_000 })
-  await (await run('a', box)).commands.spoil()
-  const replica = await run('a', box)
+  const unchecked = { ...box, atomic: false }
+  await (await run('a', unchecked)).commands.spoil()
+  const replica = await run('a', unchecked)
   expect(await alarmOf(replica, 'state-invalid')).toContain('state.value[0] is a function')
   await replica.commands.set('x'.repeat(5_000))
   await alarmOf(replica, 'state-large')

@@ -44,8 +44,10 @@ export async function* measureLargeState(): AsyncGenerator<Row> {
 
   const { row, result: loaded } = await time('a start', () => startReplica(bank, options))
   yield { ...row, note: `${row.note}; ${figure(loaded.status().stateBytes / 2 ** 20)} MiB encoded` }
-  for (const read of ['the first read', 'the second read'])
-    yield (await time(`${read} that sums all records`, () => loaded.read(sumUp))).row
+  for (const isolated of [true, false]) {
+    const what = `a read that sums all records, with isolated: ${isolated}`
+    yield (await time(what, () => loaded.read(sumUp, { isolated }))).row
+  }
   await loaded.close()
 
   const migrated = await time('a start with a migration', () =>

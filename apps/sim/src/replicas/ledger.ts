@@ -85,6 +85,8 @@ export class Ledger implements Program<LedgerReplica> {
   #version(version: number, isFaulty: () => boolean): Machine<State, Commands> {
     return {
       version,
+      // Members that differ in this setting, or change it at a restart, must not diverge.
+      atomic: this.#world.random.chance(0.7),
       initial: () => ({ ids: [], timers: new Map(), version, checksum: 0 }),
       commands: {
         append: (context, operation) => {

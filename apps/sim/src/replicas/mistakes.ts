@@ -63,7 +63,10 @@ export class BuggyRollout implements Program<BankReplica> {
   launch({ address }: Host<BankReplica>): ReturnType<Program<BankReplica>['launch']> {
     const mistake = this.#deployed.has(address) ? this.#mistake : null
     const options = { maxResultBytes: 256, ...(mistake === 'full state' && { maxStateBytes: 1 }) }
-    return { name: mistake ?? 'correct code', machine: createBank(mistake, this.#world), options }
+    // Atomic commands prevent these two bugs, so only the opt-out exercises the recovery from them.
+    const atomic = this.#mistake !== 'invalid value' && this.#mistake !== 'frozen constant'
+    const machine = { ...createBank(mistake, this.#world), atomic }
+    return { name: mistake ?? 'correct code', machine, options }
   }
 
   stopped({ address }: Host<BankReplica>, code: string, wasReady: boolean): boolean {

@@ -17,6 +17,15 @@ export type StateIn<Subject> = Subject extends {
 /** Extracts the type of `commands` from a state machine definition. */
 export type CommandsIn<Subject> = Subject extends { readonly commands: infer Own } ? Own : unknown
 
+/** Options for a selector in `read` and `watch`. */
+export interface SelectOptions {
+  /**
+   * Whether the selector's changes to the state are discarded. Default true. With false, it receives
+   * the state instead of a proxy, which makes large scans much faster, but a change corrupts the state.
+   */
+  readonly isolated?: boolean | undefined
+}
+
 /**
  * A replica of a state machine. All methods work on both leaders and followers. Write the type as
  * `Replica<typeof machine>`, or pass the state and command types explicitly.
@@ -35,18 +44,24 @@ export interface Replica<State, Own = CommandsIn<State>> extends Omit<Member, 'n
   readonly commands: Calls<Own>
 
   /**
-   * Runs `selector` on the state and returns a copy of its result. The selector should not mutate
+   * Runs `selector` on the state and returns a copy of its result. The selector cannot change
    * the state. Reads are linearizable by default, so they observe every call completed on any
    * replica. Rejects with `UNAVAILABLE` if there is no quorum, or with the selector's error.
    */
-  read<Value>(selector: (state: StateIn<State>) => Value, options?: ReadOptions): Promise<Value>
+  read<Value>(
+    selector: (state: StateIn<State>) => Value,
+    options?: ReadOptions & SelectOptions,
+  ): Promise<Value>
 
   /**
    * Yields a copy of the selector's result immediately, and again whenever the result changes on
    * this replica. A slow consumer skips to the latest value. Finishes when the replica closes, and
    * throws if the replica fails.
    */
-  watch<Value>(selector: (state: StateIn<State>) => Value, options?: Waiting): AsyncIterable<Value>
+  watch<Value>(
+    selector: (state: StateIn<State>) => Value,
+    options?: Waiting & SelectOptions,
+  ): AsyncIterable<Value>
 
   /** Returns this replica's status without contacting other members. */
   status(): LocalStatus

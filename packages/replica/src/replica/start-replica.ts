@@ -61,10 +61,7 @@ export async function startReplica<State extends object, Own>(
   return {
     commands: callsOf(newest, (call, how) => runtime.submit(call, how)),
     read: (selector, how = {}) => runtime.read(selector, how),
-    watch: (selector, waiting = {}) => {
-      warnUnknownCallOptions('watch', waiting)
-      return runtime.watch(selector, waiting)
-    },
+    watch: (selector, how = {}) => runtime.watch(selector, how),
     status: () => runtime.status(),
     health: () => runtime.extendHealth(member.health()),
     fetchHealth: async (waiting) => runtime.extendHealth(await member.fetchHealth(waiting)),

@@ -1,5 +1,4 @@
 import type { Environment } from '@coracle/raft-core'
-import { isObject } from '../codec/children.ts'
 import { pack, type Packed } from '../codec/packed.ts'
 import { finish } from '../codec/work.ts'
 import type { Settings } from '../options.ts'
@@ -53,12 +52,12 @@ export class Selections {
    * Runs the selector and encodes its result. Selectors are not memoised, because they may depend
    * on external data such as an `AsyncLocalStorage` value.
    */
-  select(selector: Selector): Packed {
+  select(selector: Selector, isIsolated: boolean): Packed {
     this.#dropOutdated()
     const state = finish(this.#interpreter.view())
-    const { value, resolve, isChanged } = this.#readOnly.select(state, selector)
-    const source = isObject(value) && isChanged !== true ? resolve(value) : null
-    if (source === null || source === value) return pack(value, 'selection', { resolve })
+    if (!isIsolated) return pack(selector(state as never), 'selection')
+    const { value, resolve, source } = this.#readOnly.select(state, selector)
+    if (source === undefined) return pack(value, 'selection', { resolve })
     const packed = this.#byObject.get(source) ?? pack(source, 'selection')
     this.#byObject.set(source, packed)
     return packed

@@ -51,6 +51,19 @@ export function listLacking(sessions: Sessions, version: number, name: string): 
   return members
 }
 
+/** Whether a member's code for the given state machine version requests atomic commands. */
+export function wantsAtomicity(release: Release | undefined, version: number): boolean {
+  return release?.code.get(version)?.isAtomic === true
+}
+
+/** Returns whether the members request atomic commands, or null if they disagree. */
+export function findAgreedAtomicity(sessions: Sessions, version: number): boolean | null {
+  const wishes = new Set(
+    listPresent(sessions).map(({ release }) => wantsAtomicity(release, version)),
+  )
+  return wishes.size === 1 ? wishes.has(true) : null
+}
+
 /**
  * Opens a session for a member, replacing any previous session. Returns false and does nothing if a
  * newer registration has superseded the entry.

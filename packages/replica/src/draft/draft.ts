@@ -1,0 +1,109 @@
+import { inspect } from 'node:util'
+import { createEmpty, fill } from '../codec/clone.ts'
+
+export type Key = string | symbol
+export type Convert = (value: unknown) => unknown
+
+/** The transaction that a draft belongs to. */
+export interface Owner {
+  readonly changed: Draft[]
+  view(value: unknown, parent: Draft, key: unknown): unknown
+  original(value: unknown): unknown
+  copyOf(value: unknown): unknown
+  giveUp(changed: Draft | null): never
+}
+
+export const DRAFT: unique symbol = Symbol('draft')
+
+export function draftOf(value: object): Draft | undefined {
+  const draft = (value as { [DRAFT]?: Draft })[DRAFT]
+  return draft?.view === value ? draft : undefined
+}
+
+/** Makes a generator usable after a `break`, like the iterators of built-in containers. */
+export function keepOpen<Item>(items: Generator<Item>): Iterable<Item> {
+  return Object.assign(items, { return: undefined })
+}
+
+/**
+ * The proxy targets. The base object cannot be the target, because `console.log` bypasses the traps,
+ * and a proxy must expose the real children of a frozen target.
+ */
+const OBJECT_TARGET = {
+  [inspect.custom](this: object): unknown {
+    return draftOf(this)?.transaction.copyOf(this) ?? this
+  },
+}
+const ARRAY_TARGET = Object.assign([], OBJECT_TARGET)
+
+/**
+ * A proxy handler that buffers changes. It reads through to its base object, and writes to it only
+ * in `applyTo`, so discarding a draft needs no undo and cannot disturb any order.
+ */
+export abstract class Draft<Base extends object = object> implements ProxyHandler<object> {
+  readonly transaction: Owner
+  readonly base: Base
+  readonly view: object
+  /** New and replaced entries, in insertion order. Null while the draft is unchanged. */
+  written: Map<unknown, unknown> | null = null
+  /** Deleted keys. A key that is also in `written` has moved to the end. */
+  protected removed: Set<unknown> | null = null
+  readonly #parent: Draft | null
+  readonly #key: unknown
+  #current: object | null = null
+
+  constructor(transaction: Owner, base: Base, parent: Draft | null, key: unknown) {
+    this.transaction = transaction
+    this.base = base
+    this.#parent = parent
+    this.#key = key
+    this.view = new Proxy(Array.isArray(base) ? ARRAY_TARGET : OBJECT_TARGET, this)
+  }
+
+  get path(): string {
+    return this.#parent === null ? 'state' : this.#parent.path + this.#parent.stepTo(this.#key)
+  }
+
+  /** An ordinary object with the draft's contents. It must not be given to user code. */
+  get current(): object {
+    if (this.written === null) return this.base
+    if (this.#current === null) {
+      this.#current = fill(createEmpty(this.base), this.base, (value) => value)
+      this.applyTo(this.#current as Base, (value) => this.transaction.original(value))
+    }
+    return this.#current
+  }
+
+  /** Applies the changes to the base object, or to a shallow copy of it. */
+  abstract applyTo(target: Base, convert: Convert): void
+  abstract get(target: object, key: Key): unknown
+  protected abstract stepTo(key: unknown): string
+
+  getPrototypeOf(): object | null {
+    return Object.getPrototypeOf(this.base)
+  }
+
+  defineProperty(): boolean {
+    return this.transaction.giveUp(this)
+  }
+
+  setPrototypeOf(): boolean {
+    return this.transaction.giveUp(this)
+  }
+
+  preventExtensions(): boolean {
+    return this.transaction.giveUp(this)
+  }
+
+  protected change(): Map<unknown, unknown> {
+    if (this.written === null) this.transaction.changed.push(this)
+    this.#current = null
+    return (this.written ??= new Map())
+  }
+
+  protected remove(key: unknown): void {
+    this.change().delete(key)
+    this.removed ??= new Set()
+    this.removed.add(key)
+  }
+}
