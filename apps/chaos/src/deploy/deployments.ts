@@ -86,7 +86,7 @@ export const DEPLOYMENTS: Readonly<Record<string, Deployment>> = {
   async 'back up and restore'(fleet, chosen) {
     const file = join(fleet.folder, 'tickets.backup')
     const backup = await until('there is a backup', async () => {
-      const response = await fleet.get(chosen, '/backup')
+      const response = await fleet.administer(chosen, '/backup')
       return response.ok && new Uint8Array(await response.arrayBuffer())
     })
     await writeFile(file, backup)
@@ -99,7 +99,10 @@ export const DEPLOYMENTS: Readonly<Record<string, Deployment>> = {
 
   async 'lose the majority'(fleet, chosen) {
     // A successful backup proves that this member has every acknowledged write.
-    await until('the survivor is up to date', async () => (await fleet.get(chosen, '/backup')).ok)
+    await until(
+      'the survivor is up to date',
+      async () => (await fleet.administer(chosen, '/backup')).ok,
+    )
     await fleet.stopAll(fleet.machines, 'SIGKILL')
     for (const { data } of fleet.machines)
       if (data !== chosen.data) await rm(data, { recursive: true })

@@ -16,6 +16,7 @@ const SECRET = 's'.repeat(32)
 export interface Machine {
   address: string
   readonly port: number
+  readonly adminPort: number
   readonly data: string
   process: Process | null
 }
@@ -71,7 +72,8 @@ export class Fleet implements AsyncDisposable {
   async createMachine(): Promise<Machine> {
     const port = await this.#drawPort()
     const data = join(this.folder, `data-${port}`)
-    return { address: await this.drawAddress(), port, data, process: null }
+    const adminPort = await this.#drawPort()
+    return { address: await this.drawAddress(), port, adminPort, data, process: null }
   }
 
   async addMachines(count: number): Promise<readonly Machine[]> {
@@ -94,7 +96,12 @@ export class Fleet implements AsyncDisposable {
     const peers = isAlone ? {} : { ADDRESS: machine.address, SECRET, ...contacts }
     const child = spawn(process.execPath, ['service.mjs'], {
       cwd: this.folder,
-      env: { ...peers, DATA: machine.data, PORT: `${machine.port}` },
+      env: {
+        ...peers,
+        DATA: machine.data,
+        PORT: `${machine.port}`,
+        ADMIN_PORT: `${machine.adminPort}`,
+      },
       stdio: ['ignore', 'ignore', 'pipe'],
     })
     let printed = ''
@@ -144,6 +151,10 @@ export class Fleet implements AsyncDisposable {
     return fetch(`http://127.0.0.1:${port}${path}`, { headers })
   }
 
+  administer({ adminPort }: Machine, path: '/backup' | '/health'): Promise<Response> {
+    return fetch(`http://127.0.0.1:${adminPort}${path}`)
+  }
+
   /**
    * Requests the next sequence number from the example service. Retries on each machine in turn,
    * like a load balancer.
@@ -168,7 +179,7 @@ export class Fleet implements AsyncDisposable {
     for (const machine of this.machines)
       await until(`${machine.address} reports a tolerance of ${expected}`, async () => {
         const { tolerance, warnings } = (await (
-          await this.get(machine, '/health')
+          await this.administer(machine, '/health')
         ).json()) as Health
         if (warnings.length > 0) throw new Error(warnings.join('; '))
         return tolerance === expected
