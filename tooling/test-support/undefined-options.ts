@@ -34,6 +34,8 @@ const NODE_TLS_OPTIONS = [
 ]
 /** These properties identify a promise or an AbortSignal that was passed in place of options. */
 const NOT_OPTIONS = new Set(['then', 'aborted'])
+/** These options reject an explicit undefined, because it would select other data. */
+const SCOPES = /^(?:namespace|prefix|m(?:in|ax)(?:Mod|Create)Revision)$/
 
 let unset: Readonly<Record<string, undefined>> | undefined
 
@@ -58,7 +60,9 @@ function listKnownOptions(): readonly string[] {
     .flatMap((report) => [...files.readFileSync(report, 'utf8').matchAll(PROPERTY)])
     .map(([, name = '']) => name)
   if (reported.length === 0) throw new Error('the API reports list no properties: run pnpm api')
-  return [...reported, ...NODE_TLS_OPTIONS].filter((name) => !NOT_OPTIONS.has(name))
+  return [...reported, ...NODE_TLS_OPTIONS].filter(
+    (name) => !NOT_OPTIONS.has(name) && !SCOPES.test(name),
+  )
 }
 
 /** Returns an object that has the same properties as getters of its class, which a spread drops. */

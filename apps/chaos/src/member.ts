@@ -24,7 +24,8 @@ export interface MemberOptions {
 
 /** Creates a client with a short timeout that accepts the members' self-signed certificates. */
 export function connect(endpoints: readonly string[]): EtcdClient {
-  const tls = { rejectUnauthorized: false }
+  const isPlain = endpoints.some((url) => url.startsWith('http://'))
+  const tls = isPlain ? undefined : { rejectUnauthorized: false }
   return etcdClient({ endpoints, tls, timeoutMs: REQUEST_TIMEOUT_MS, waitForReady: false })
 }
 

@@ -64,7 +64,7 @@ test.each([
 
 test.each([
   ['etcd-0.etcd', true, { host: 'etcd-0.etcd', port: 2379 }],
-  ['http://[::1]:80/', false, { host: '::1', port: 80 }],
+  ['https://[::1]:80/', true, { host: '::1', port: 80 }],
   ['unix:///run/etcd.sock', false, { path: '/run/etcd.sock' }],
   ['unixs://localhost:2379', true, { path: 'localhost:2379' }],
 ])('parses endpoint %s when TLS options are set', (name, isSecure, address) => {

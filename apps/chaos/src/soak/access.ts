@@ -21,7 +21,7 @@ export function readTls(directory: string): Pem {
 export function connect(url: string, directory: string): EtcdClient {
   return etcdClient({
     endpoints: url,
-    tls: () => readTls(directory),
+    tls: url.startsWith('http://') ? undefined : () => readTls(directory),
     user: ROOT,
     timeoutMs: TIMEOUT_MS,
     connectTimeoutMs: TIMEOUT_MS,

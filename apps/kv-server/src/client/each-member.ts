@@ -1,6 +1,7 @@
 /** Helpers for commands that query each endpoint individually. */
 import { ClientError, type EtcdClient, etcdClient } from '@coracle/etcd-client'
 import type { Option } from 'commander'
+import { withEndpoint } from '../base/member-endpoint.ts'
 import type { Context } from './client-command.ts'
 import { toggle } from './flags.ts'
 
@@ -31,7 +32,7 @@ export async function queryEndpoint<Result>(
   endpoint: string,
   query: (member: EtcdClient) => Promise<Result>,
 ): Promise<EndpointResult<Result>> {
-  await using member = etcdClient({ ...clientOptions, endpoints: endpoint })
+  await using member = etcdClient(withEndpoint(clientOptions, endpoint))
   const start = performance.now()
   try {
     return { endpoint, result: await query(member), error: null, tookMs: performance.now() - start }

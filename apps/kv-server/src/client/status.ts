@@ -1,5 +1,6 @@
 /** `coracle status`. */
 import { etcdClient, type EtcdClientOptions } from '@coracle/etcd-client'
+import { withEndpoint } from '../base/member-endpoint.ts'
 import { formatTable } from '../base/text/table.ts'
 import { type BackupFacts, fetchBackup } from '../console/health/backup.ts'
 import { diagnose, type Finding } from '../console/health/diagnosis.ts'
@@ -78,7 +79,7 @@ async function findStarting(
   const found = await Promise.all(
     urls.map(async (url) => {
       // A starting member would hold the login.
-      await using etcd = etcdClient({ ...options, endpoints: url, user: undefined })
+      await using etcd = etcdClient({ ...withEndpoint(options, url), user: undefined })
       return (await isStarting(etcd)) ? [url] : []
     }),
   )

@@ -66,9 +66,10 @@ export interface ClientEvent {
 export interface ClientOptions {
   /**
    * Restricts the client to a key prefix, such as `billing/`. The prefix is prepended to keys in
-   * requests and stripped from keys in responses. Default: none.
+   * requests and stripped from keys in responses. Default: none. An explicit undefined throws a
+   * TypeError, because a missing variable would give the client access to all keys.
    */
-  readonly namespace?: string | undefined
+  readonly namespace?: string
   /**
    * Credentials for password authentication. Expired tokens are refreshed automatically. Default:
    * none.
@@ -117,7 +118,7 @@ export function resolveClient(options: ClientOptions): Settings {
   const { user, timeoutMs = 10_000, metadata, waitForReady = true, trace = () => {} } = options
   callback('trace', trace)
   const inContext = captureContext()
-  const prefix = text('namespace', options.namespace === undefined ? '' : options.namespace)
+  const prefix = text('namespace', 'namespace' in options ? options.namespace : '')
   return {
     namespace: prefix === '' ? WHOLE_KEY_SPACE : namespace(Buffer.from(prefix)),
     user: user === undefined ? null : userOf(user),

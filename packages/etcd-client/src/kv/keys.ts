@@ -9,6 +9,7 @@ export type Bytes = string | Uint8Array
 
 /**
  * A single key, a prefix, or the range [`from`, `to`). The range is unbounded if `to` is omitted.
+ * `to: undefined` throws a TypeError, because a missing variable would select every later key.
  */
 export type Keys =
   | Bytes
@@ -48,8 +49,8 @@ export function intervalOf(keys: Keys): Interval {
     return { key: firstKey(prefix), range_end: endOfPrefix(prefix) }
   }
   // A misspelt `to` would otherwise cause an unbounded delete.
-  if (keys.to === undefined) checkNames('keys', keys, ['from', 'to'])
-  const range_end = keys.to === undefined ? ZERO : Buffer.from(bytesOf('to', keys.to))
+  if (!('to' in keys)) checkNames('keys', keys, ['from', 'to'])
+  const range_end = 'to' in keys ? Buffer.from(bytesOf('to', keys.to)) : ZERO
   return { key: firstKey(bytesOf('from', keys.from)), range_end }
 }
 

@@ -30,12 +30,12 @@ export interface RangeFields extends ReadFields {
   readonly order?: 'ascending' | 'descending' | undefined
   /**
    * Minimum modification revision. All revision filters are inclusive, are disabled by 0, and do
-   * not affect `count`.
+   * not affect `count`. An explicit undefined throws a TypeError.
    */
-  readonly minModRevision?: number | undefined
-  readonly maxModRevision?: number | undefined
-  readonly minCreateRevision?: number | undefined
-  readonly maxCreateRevision?: number | undefined
+  readonly minModRevision?: number
+  readonly maxModRevision?: number
+  readonly minCreateRevision?: number
+  readonly maxCreateRevision?: number
 }
 
 export interface DeleteFields {
@@ -53,6 +53,13 @@ export interface PutFields extends DeleteFields {
   readonly keepLease?: boolean | undefined
 }
 
+const FILTERS = [
+  'minModRevision',
+  'maxModRevision',
+  'minCreateRevision',
+  'maxCreateRevision',
+] as const
+
 export const RANGE_FIELDS: readonly (keyof RangeFields)[] = [
   'revision',
   'serializable',
@@ -61,10 +68,7 @@ export const RANGE_FIELDS: readonly (keyof RangeFields)[] = [
   'countOnly',
   'sortBy',
   'order',
-  'minModRevision',
-  'maxModRevision',
-  'minCreateRevision',
-  'maxCreateRevision',
+  ...FILTERS,
 ]
 
 const { KEY, VERSION, CREATE, MOD, VALUE } = wire.RangeRequest_SortTarget
@@ -93,11 +97,15 @@ export function rangeRequest(keys: Keys, fields: RangeFields): Init<wire.RangeRe
     sort_target: target,
     // An explicit sort order makes etcd read the entire range before applying the limit.
     sort_order: target === KEY && order === ASCEND ? NONE : order,
-    min_mod_revision: integer('minModRevision', fields.minModRevision ?? 0),
-    max_mod_revision: integer('maxModRevision', fields.maxModRevision ?? 0),
-    min_create_revision: integer('minCreateRevision', fields.minCreateRevision ?? 0),
-    max_create_revision: integer('maxCreateRevision', fields.maxCreateRevision ?? 0),
+    min_mod_revision: filterOf(fields, 'minModRevision'),
+    max_mod_revision: filterOf(fields, 'maxModRevision'),
+    min_create_revision: filterOf(fields, 'minCreateRevision'),
+    max_create_revision: filterOf(fields, 'maxCreateRevision'),
   }
+}
+
+function filterOf(fields: RangeFields, name: (typeof FILTERS)[number]): number {
+  return name in fields ? integer(name, fields[name]) : 0
 }
 
 export function putRequest(key: Bytes, value: Bytes, fields: PutFields): Init<wire.PutRequest> {
@@ -111,6 +119,11 @@ export function putRequest(key: Bytes, value: Bytes, fields: PutFields): Init<wi
 }
 
 export function deleteRequest(keys: Keys, fields: DeleteFields): Init<wire.DeleteRangeRequest> {
+  for (const name of ['limit', ...FILTERS])
+    if (Reflect.get(fields, name) !== undefined)
+      throw new TypeError(
+        `delete does not support ${name}: read the keys with range, and delete those`,
+      )
   return { ...intervalOf(keys), prev_kv: flag('previous', fields.previous) }
 }
 

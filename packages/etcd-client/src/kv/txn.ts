@@ -52,7 +52,9 @@ const ATTRIBUTES = ['version', 'createRevision', 'modRevision', 'lease', 'value'
 
 export function txnRequest(txn: Txn): Init<wire.TxnRequest> {
   checkNames('a transaction', txn, ['compare', 'success', 'failure'])
-  const { compare = [], success = [], failure = [] } = txn
+  const { success = [], failure = [] } = txn
+  // An explicit undefined is rejected, because it would make the writes unconditional.
+  const compare = 'compare' in txn ? txn.compare : []
   return {
     compare: list('compare', compare).map(compareOf),
     success: list('success', success).map(requestOp),

@@ -24,6 +24,10 @@ export function parseEndpoint(name: string, hasTls: boolean): Endpoint {
     throw new TypeError(
       `the endpoint "${name}" is none of host:port, http(s)://host:port, unix(s)://path`,
     )
+  if (hasTls && scheme === 'http')
+    throw new TypeError(
+      `the endpoint "${name}" is plaintext, but TLS options are set: use https://, or remove the options`,
+    )
   return {
     name,
     isSecure: scheme === undefined ? hasTls : scheme === 'https',

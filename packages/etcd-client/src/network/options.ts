@@ -27,9 +27,9 @@ export interface NetworkOptions {
    */
   readonly endpoints?: string | readonly string[] | undefined
   /**
-   * Enables TLS for endpoints without a scheme; `http://` remains plaintext. To rotate
-   * certificates, pass a function, which is called before each connection. By default, `https://`
-   * uses Node's CAs.
+   * Enables TLS for endpoints without a scheme. An `http://` endpoint then throws a TypeError. To
+   * rotate certificates, pass a function, which is called before each connection. By default,
+   * `https://` uses Node's CAs.
    */
   readonly tls?: ClientTls | (() => ClientTls) | undefined
   /** Connection timeout per endpoint, including handshakes, in milliseconds. Default: 3,000. */

@@ -13,6 +13,7 @@ import {
 } from '@coracle/etcd-client'
 import { toSafeInteger, toUnsigned } from '@coracle/etcd-protocol'
 import type { ReportResponse, StatusResponse } from '@coracle/etcd-protocol/wire'
+import { withEndpoint } from '../../base/member-endpoint.ts'
 import { hexId } from '../../base/text/ids.ts'
 import {
   type ClusterFacts,
@@ -70,7 +71,7 @@ export class ClusterClients implements AsyncDisposable {
   at(endpoint: string): EtcdClient {
     const client =
       this.#single.get(endpoint) ??
-      etcdClient({ ...this.options, endpoints: endpoint, waitForReady: false })
+      etcdClient({ ...withEndpoint(this.options, endpoint), waitForReady: false })
     this.#single.set(endpoint, client)
     return client
   }

@@ -1,6 +1,7 @@
 /** Completes or rolls back a migration. */
 import { fetchRevision } from '@coracle/backup/follow'
 import { ClientError, etcdClient, type Status } from '@coracle/etcd-client'
+import { withEndpoint } from '../../../base/member-endpoint.ts'
 import type { Access } from '../operator/access.ts'
 import { MigrationError } from '../operator/error.ts'
 import { say } from '../operator/say.ts'
@@ -120,7 +121,10 @@ async function checkLost(
   { source, sourceUrls }: TargetState,
 ): Promise<void> {
   const urls = sourceUrls.filter((url) => !target.urls.includes(url))
-  const answers = await Promise.all(urls.map((url) => fetchStatus(url, to)))
+  // The target's TLS options do not imply that the source uses TLS.
+  const answers = await Promise.all(
+    urls.map((url) => fetchStatus(url, url.startsWith('http://') ? { ...to, tls: undefined } : to)),
+  )
   const isServing = (answer: Status | ClientError): boolean =>
     !(answer instanceof ClientError) &&
     answer.clusterId.toString(16) === source &&
@@ -136,8 +140,7 @@ const STATUS_TIMEOUT_MS = 3_000
 
 async function fetchStatus(url: string, access: Access): Promise<Status | ClientError> {
   await using client = etcdClient({
-    ...access,
-    endpoints: url,
+    ...withEndpoint(access, url),
     waitForReady: false,
     allowStartingMember: true,
   })

@@ -36,7 +36,12 @@ export async function loadAccess(flags: AccessFlags): Promise<Record<Side, Acces
     const endpoints = flags[side]?.split(',').map((url) => url.trim())
     if (endpoints === undefined) return null
     for (const url of endpoints) parseEndpoint(url, false, side)
-    return { endpoints, tls: await loadTls(flags, side), user: undefined }
+    const tls = await loadTls(flags, side)
+    if (tls !== undefined && endpoints.some((url) => url.startsWith('http://')))
+      throw new UsageError(
+        `--${side} has a plaintext URL, but its TLS flags are set: use https://, or remove the flags`,
+      )
+    return { endpoints, tls, user: undefined }
   }
   const [from, to] = [await loadSide('from'), await loadSide('to')]
   const cluster = from ?? to
