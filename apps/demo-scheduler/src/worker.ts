@@ -12,7 +12,6 @@ await schedule(
   {
     cron: '* * * * * *',
     runs: 'at-least-once',
-    retry: true,
     maxAttempts: Infinity,
     missed: 'all',
     signal: stop.signal,

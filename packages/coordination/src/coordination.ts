@@ -59,7 +59,7 @@ export interface Coordination<Held = Condition> {
   readonly leader: (name: string, options?: LockOptions) => Promise<Leader | null>
   /**
    * Runs the job on the elected leader at each scheduled time, one run at a time. If the job
-   * throws, the error is passed to `onError`, and the tick is dropped unless `retry` is set. The
+   * throws, the error is passed to `onError`, and an `at-least-once` run is retried. The
    * process then rejoins the election, so that another process can take over. Resolves when the
    * signal aborts or the schedule has no more runs. Rejects if a request fails permanently, for
    * example because the client or its in-process server was closed.

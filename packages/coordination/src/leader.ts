@@ -1,6 +1,6 @@
 /** Reads and observes the current leader without joining the election. */
 import { Code, type EtcdClient } from '@coracle/etcd-client'
-import { checkOptions, type Lock, locksOf, type ObserveOptions } from './options.ts'
+import { checkOptions, type Lock, locksOf, readPrefix, type ObserveOptions } from './options.ts'
 import type { LocalStore, Pair } from './store.ts'
 import { hasStoreCode, isAbortOf, isStoreOutage, retry, RETRY_MS } from './waiting.ts'
 
@@ -43,8 +43,8 @@ export function observeLeader(
   options: ObserveOptions = {},
 ): AsyncIterable<ObservedLeader | null> {
   checkOptions(options, ['prefix', 'signal'])
-  const { prefix = '', signal = new AbortController().signal } = options
-  const lock = locksOf(etcd, { prefix })(name)
+  const { signal = new AbortController().signal } = options
+  const lock = locksOf(etcd, { prefix: readPrefix(options) })(name)
   return { [Symbol.asyncIterator]: () => observe(lock, signal) }
 }
 

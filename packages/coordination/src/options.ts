@@ -16,7 +16,10 @@ export interface CoordinationOptions {
    * its lock after this time. Servers enforce a minimum, usually 2. Default 10.
    */
   readonly ttl?: number
-  /** Key prefix for all locks, elections and schedules, such as `billing/`. Default: no prefix. */
+  /**
+   * Key prefix for all locks, elections and schedules, such as `billing/`. Default: no prefix. An
+   * explicit undefined throws a TypeError.
+   */
   readonly prefix?: string
   /**
    * Called for errors that occur in the background:
@@ -103,11 +106,11 @@ export function settingsOf(
   client: EtcdClient | LocalStore,
   options: CoordinationOptions,
 ): (name: string) => Lock {
-  const { ttl = 10, prefix = '', onError = warnOfError } = options
+  const { ttl = 10, onError = warnOfError } = options
   const etcd = toStore(client)
   checkOptions(options, ['ttl', 'prefix', 'onError'])
   checkType('ttl', ttl, 'number')
-  checkType('prefix', prefix, 'string')
+  const prefix = readPrefix(options)
   checkType('onError', onError, 'function')
   if (!Number.isInteger(ttl) || ttl < 1)
     throw new RangeError(`ttl must be a positive integer in seconds, not ${ttl}`)
@@ -125,6 +128,13 @@ export function settingsOf(
     }
     return { etcd, clock: new Clock(etcd), name: prefix + name, ttl, report }
   }
+}
+
+/** Rejects `prefix: undefined`, because it would select other locks than the other processes use. */
+export function readPrefix(options: { readonly prefix?: string }): string {
+  const prefix = 'prefix' in options ? options.prefix : ''
+  checkType('prefix', prefix, 'string')
+  return prefix
 }
 
 /**

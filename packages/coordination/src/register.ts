@@ -1,6 +1,11 @@
 /** Keeps a key in the store for as long as this process runs, as for service discovery. */
 import { Code, type EtcdClient } from '@coracle/etcd-client'
-import { AbortScope, checkType, isClientShutdown } from '@coracle/etcd-client/carrier'
+import {
+  AbortScope,
+  checkType,
+  isClientShutdown,
+  omitUndefined,
+} from '@coracle/etcd-client/carrier'
 import { checkOptions, type Lock, type RegisterOptions, settingsOf } from './options.ts'
 import { SHORT_RELEASE_MS, waitForDeletion } from './queue-entry.ts'
 import type { LocalStore, StoreLease } from './store.ts'
@@ -30,7 +35,7 @@ export async function register(
   if (key === '') throw new RangeError('key must not be empty')
   checkOptions(options, ['ttl', 'onError', 'signal'])
   const { signal = new AbortController().signal, ...others } = options
-  const target = settingsOf(etcd, others)(key)
+  const target = settingsOf(etcd, omitUndefined(others))(key)
   try {
     while (!signal.aborted) await registerUntilLost(target, value, signal)
   } catch (error) {

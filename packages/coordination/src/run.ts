@@ -139,7 +139,7 @@ function reportFailure(
     report(`${failed} at attempt ${attempt}, and will be retried`, error)
     return 'retry'
   }
-  const reason = retry ? `maxAttempts is ${maxAttempts}` : 'set retry: true to retry failed runs'
+  const reason = retry ? `maxAttempts is ${maxAttempts}` : 'retry is false'
   report(`${failed}, and its tick was dropped (${reason})`, error)
   return 'dropped'
 }

@@ -19,8 +19,8 @@ import { pauseUntil } from './waiting.ts'
 export type ScheduleOptions = Timetable &
   LeadOptions & {
     /**
-     * What happens when a run is interrupted by a crash, loss of leadership or an abort. With
-     * `at-least-once`, the next leader retries the run. With `at-most-once`, the run is not
+     * What happens when a run fails, or is interrupted by a crash, loss of leadership or an abort.
+     * With `at-least-once`, the next leader retries the run. With `at-most-once`, the run is not
      * retried.
      *
      * A run also counts as interrupted if the job returns normally in one of these cases:
@@ -33,7 +33,7 @@ export type ScheduleOptions = Timetable &
     /**
      * Whether to retry a run that throws or times out, up to `maxAttempts`. The delay starts at one
      * second, and doubles up to one minute. Later ticks wait, and `missed` selects which of them
-     * run. Requires `at-least-once`. Default false, which drops the tick.
+     * run. False drops the tick. Default true with `at-least-once`, which it requires.
      */
     readonly retry?: boolean
     /**
@@ -138,13 +138,14 @@ function parseRules(options: ScheduleOptions): Rules & RunRules {
     'signal',
     'value',
   ])
-  const { runs, missed = 'latest', retry = false, maxAttempts = 5, timeoutMs = Infinity } = options
+  const { runs, missed = 'latest', maxAttempts = 5, timeoutMs = Infinity } = options
+  const isRepeatable = runs === 'at-least-once'
+  const { retry = isRepeatable } = options
   checkChoice('runs', runs, ['at-most-once', 'at-least-once'])
   checkChoice('missed', missed, ['skip', 'latest', 'all'])
   checkType('retry', retry, 'boolean')
   checkLimit('maxAttempts', maxAttempts)
   checkLimit('timeoutMs', timeoutMs)
-  const isRepeatable = runs === 'at-least-once'
   if (retry && !isRepeatable) throw new TypeError("retry requires runs: 'at-least-once'")
   return {
     nextRunAfter: parseSchedule(options),

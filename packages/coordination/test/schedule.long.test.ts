@@ -47,20 +47,20 @@ async function start(periodMs: number) {
   return { link, etcd, schedule, stop, running, run, runs, reported }
 }
 
-test('without retry, the error says that the tick was dropped and names the option', async () => {
+test('with retry: false, the error says that the tick was dropped and names the option', async () => {
   const { run, runs, reported } = await start(1_000)
-  run({}, fail)
+  run({ retry: false }, fail)
   await sleep(2_500)
   expect(runs).toEqual(['1.1', '2.1'])
   expect(reported[0]).toBe(
-    'a: the run scheduled for 1970-01-01T00:00:01.000Z failed, and its tick was dropped (set retry: true to retry failed runs): no data',
+    'a: the run scheduled for 1970-01-01T00:00:01.000Z failed, and its tick was dropped (retry is false): no data',
   )
 })
 
 test('retry backs off exponentially, and drops the tick after maxAttempts', async () => {
   const { run, runs, reported } = await start(1_000)
   const seconds: number[] = []
-  run({ retry: true, maxAttempts: 4, missed: 'all' }, ({ tick }) => {
+  run({ maxAttempts: 4, missed: 'all' }, ({ tick }) => {
     if (+tick > 1_000) return null
     seconds.push(virtualWorld().clock.now / 1_000)
     return fail()
@@ -148,8 +148,8 @@ test.each(['unresponsive', 'closed'])('a shutdown resolves if the client is %s',
 
 test.each<[Options, string[]]>([
   [{ runs: 'at-most-once' }, ['2.1', '3.1']],
-  [{}, ['2.1', '3.1']],
-  [{ retry: true }, ['1.2', '2.1', '3.1']],
+  [{ retry: false }, ['2.1', '3.1']],
+  [{}, ['1.2', '2.1', '3.1']],
 ])('with %o, another process takes over after a job throws', async (options, expected) => {
   const { run, runs } = await start(3_000)
   const healthy: string[] = []
@@ -188,8 +188,8 @@ test.each([
 
 test.each<[Options, string]>([
   [{ runs: 'at-most-once' }, '2.1'],
-  [{}, '2.1'],
-  [{ retry: true }, '1.2'],
+  [{ retry: false }, '2.1'],
+  [{}, '1.2'],
 ])('with %o, a run that times out is aborted and fenced before run %s', async (options, second) => {
   const { etcd, run, runs, reported } = await start(3_000)
   const started: ScheduledRun[] = []

@@ -29,3 +29,10 @@ test('an election uses an inherited signal', async () => {
   await coordination(server.client).lead('a', inherited({ signal: led.signal }), () => led.abort())
   expect(led.signal.aborted).toBe(true)
 })
+
+test('an undefined prefix is rejected, because it would select other locks', async () => {
+  await using server = await startServer()
+  const options: object = { prefix: undefined }
+  expect(() => coordination(server.client, options)).toThrow('prefix must be a string')
+  expect(() => observeLeader(server.client, 'a', options)).toThrow('prefix must be a string')
+})

@@ -55,7 +55,7 @@ export async function runSchedule(deps: Dependencies): Promise<void> {
     const isTimeout = cause instanceof TablesError && cause.code === 'TIMEOUT'
     world.record(isTimeout ? 'schedule: a write timed out' : 'schedule: an error', message)
   }
-  const options = { next, runs: 'at-least-once', missed: 'all', retry: true } as const
+  const options = { next, runs: 'at-least-once', missed: 'all' } as const
   const limits = { maxAttempts: 10, timeoutMs: RUN_TIMEOUT_MS }
   const running = new Set(fleet)
   for (const member of fleet) {
