@@ -51,7 +51,6 @@ export function openShop(
   const tables = version === 1 ? (FIRST as unknown as typeof SECOND) : SECOND
   const db = database(etcd, {
     prefix: 'shop/',
-    strict: true,
     tables,
     timeoutMs,
     onError: ({ message }) => console.error(`       ${message}`),

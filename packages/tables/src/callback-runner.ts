@@ -10,7 +10,7 @@ import type { Definitions } from './options.ts'
 import { QueueHandle } from './queues/queue-handle.ts'
 import { type Context, TableSet } from './tables/context.ts'
 import type { Declarations } from './tables/declarations.ts'
-import { evictDuplicates, warnAboutSentinels } from './tables/expiry.ts'
+import { evictDuplicates, rejectSentinels } from './tables/expiry.ts'
 import { prefetchForIndexes } from './tables/index-prefetch.ts'
 import { checkOwnRows, writeEntries } from './tables/index-updates.ts'
 import type { Run } from './tables/nesting.ts'
@@ -76,7 +76,7 @@ export class CallbackRunner {
     else {
       await writeEntries(buffer, indexes)
       await checkRowGrowth(buffer, indexes)
-      for (const index of indexes) warnAboutSentinels(buffer, index)
+      for (const index of indexes) rejectSentinels(buffer, index)
     }
   }
 

@@ -17,7 +17,7 @@ const TABLES = {
   }),
   jobs: queue<number>(),
 }
-const server = useServer({ strict: true })
+const server = useServer()
 
 type Db = OpenDatabase<typeof TABLES>
 type Tx = TransactionTables<typeof TABLES>

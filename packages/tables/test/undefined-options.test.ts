@@ -30,3 +30,10 @@ test('a selection rejects a misspelt option even if it is undefined', async () =
   const db = server.open({ users: table() })
   await expect(db.each('users', { prefx: undefined } as never, () => {})).rejects.toThrow('prefx')
 })
+
+test('strict may be true, but not false', async () => {
+  const options = { prefix: 'db/', tables: {} }
+  await database(server.etcd, { ...options, strict: true }).close()
+  // @ts-expect-error: tables are always strict
+  expect(() => database(server.etcd, { ...options, strict: false })).toThrow('always strict')
+})

@@ -75,7 +75,6 @@ export type Consistency = 'linearizable' | 'local'
 export async function openShop(etcd: EtcdClient): Promise<(consistency: Consistency) => Shop> {
   const db = database(etcd, {
     prefix: 'shop/',
-    strict: true,
     tables: {
       accounts: table({ indexes: { byOwner: { on: ['owner'] } } }),
       orders: table({

@@ -28,7 +28,7 @@ const ROWS_PER_TRANSACTION = 1_000
 export type Accounts = Database<typeof TABLES>
 
 export function openAccounts(etcd: EtcdClient): Accounts {
-  return database(etcd, { prefix: PREFIX, strict: true, tables: TABLES })
+  return database(etcd, { prefix: PREFIX, tables: TABLES })
 }
 
 /** Inserts rows whose JSON encoding is `rowBytes` long. */

@@ -78,7 +78,7 @@ function queriesAndJobs({ etcd, onError }: Context): Cycles {
     rows: table<{ owner: number }>({ indexes: { byOwner: { on: ['owner'] } } }),
     jobs: queue<number>(),
   }
-  const db = database(etcd, { prefix: 'tables/', strict: true, tables, onError })
+  const db = database(etcd, { prefix: 'tables/', tables, onError })
   const handled = new EventEmitter().setMaxListeners(0)
   db.work('jobs', (id) => handled.emit(String(id)), { concurrency: 50 }).catch(onError)
   return {

@@ -88,7 +88,6 @@ export class Service {
   readonly db: OpenDatabase<typeof TABLES>
   /** The latest live query result. */
   liveResult: unknown
-  readonly #isStrict: boolean
   readonly #world: World
   readonly #cluster: VirtualCluster<Cluster>
   readonly #invariants: Invariants<Host>
@@ -112,9 +111,7 @@ export class Service {
       world.tally.messages++
       if (fault !== null) world.record(`fault: ${fault}`, '')
     }
-    this.#isStrict = world.random.chance(0.5)
     this.db = database(this.link.client, {
-      strict: this.#isStrict,
       prefix: PREFIX,
       tables: hasIndexes ? TABLES : EARLIER_TABLES,
       limits: { maxTxnOps: world.plan.maxTxnOps, maxRequestBytes: MAX_REQUEST_BYTES },
@@ -236,7 +233,6 @@ export class Service {
     return async (tables) => {
       const output = await runSteps(tables, steps, {
         db: this.db,
-        isExplicit: this.#isStrict,
         pause: () => this.#pause(),
         consistency: isLocal ? 'local' : 'linearizable',
       })

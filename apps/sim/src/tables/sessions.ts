@@ -99,10 +99,15 @@ class Sessions {
 
   async #checkReads(member: Member): Promise<void> {
     const date = this.#date(member)
-    const found = await member.db.read(({ sessions }) =>
-      Promise.all([sessions.list(), sessions.byToken.list()]),
+    const [found, counts] = await member.db.read(({ sessions }) =>
+      Promise.all([
+        Promise.all([sessions.list(), sessions.byToken.list()]),
+        Promise.all([sessions.count(), sessions.byToken.count()]),
+      ]),
     )
     const [byKey, byToken] = found
+    if (counts.some((count) => count !== byKey.length))
+      this.#world.violated('expiry', `counted [${counts.join()}] of ${byKey.length} sessions`)
     if (found.flat().some(({ value }) => (value.until ?? Infinity) <= date))
       this.#world.violated('expiry', `at ${date}, a read returned ${JSON.stringify(found)}`)
     if (

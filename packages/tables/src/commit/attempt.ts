@@ -82,6 +82,7 @@ export class Attempt {
   needsReadSet = true
   #validUntil = Infinity
   readonly #reads = new Map<string, string | undefined>()
+  readonly #covered = new Map<string, string | undefined>()
   readonly #creations = new Map<string, number>()
   #scans: Scan[] = []
   readonly #call: Promise<unknown> | undefined
@@ -199,6 +200,16 @@ export class Attempt {
   }
 
   /**
+   * Like `getAll`, for keys whose relevant changes also fail the commit condition of a range that
+   * the attempt has read. The keys need no conditions of their own, so their number is unlimited.
+   */
+  async getCovered(keys: readonly string[]): Promise<(string | undefined)[]> {
+    await this.load(keys)
+    if (this.needsReadSet) for (const key of keys) this.#covered.set(key, this.peek(key))
+    return keys.map((key) => this.peek(key))
+  }
+
+  /**
    * Reads a key that is not part of a table, such as a lock key, and returns its create revision.
    * Returns 0 if the key does not exist.
    */
@@ -303,9 +314,11 @@ export class Attempt {
     const [scans] = await Promise.all([
       Promise.all(this.#scans.map((scan) => repeatScan(snapshot, scan))),
       snapshot.loadAll(this.#reads.keys()),
+      snapshot.loadAll(this.#covered.keys()),
     ])
     if (hasCatalogChanged(this.store, this.#snapshot, snapshot)) return false
-    for (const [key, value] of this.#reads) if (snapshot.peek(key)?.value !== value) return false
+    for (const reads of [this.#reads, this.#covered])
+      for (const [key, value] of reads) if (snapshot.peek(key)?.value !== value) return false
     for (const [key, creation] of this.#creations)
       if (snapshot.peek(key)?.createRevision !== creation) return false
     if (!scans.every((scan, at) => haveSameResult(scan, this.#scans[at] as Scan))) return false

@@ -136,6 +136,9 @@ export interface Delivery<Tables> {
   /**
    * A signal that aborts when the attempt times out, the worker stops, or the worker's lease
    * expires. After the lease expires, another worker may run the job.
+   *
+   * If the handler has accessed the signal and returns after an abort, it may have stopped early,
+   * so the job runs again unless `finish` has committed.
    */
   readonly signal: AbortSignal
   /**

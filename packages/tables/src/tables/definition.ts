@@ -226,7 +226,7 @@ export type ReadonlyTable<Types extends TableTypes = TableTypes> = TableReader<T
 export type Table<Types extends TableTypes = TableTypes> = ReadonlyTable<Types> & TableWriter<Types>
 
 interface TableQueries<Types extends TableTypes> {
-  /** Counts rows on the server. Includes expired rows that have not been deleted yet. */
+  /** Counts the rows that `list` would return. Fetches only expired rows that await deletion. */
   count<Prefix extends AnyValues = string | readonly (string | number)[], From = Key, To = Key>(
     options?: TableBounds & Within<Types, Prefix, From, To>,
   ): Promise<number>
@@ -237,10 +237,7 @@ interface TableQueries<Types extends TableTypes> {
 }
 
 interface IndexQueries<Types extends TableTypes, Fields> {
-  /**
-   * Counts matching index entries without fetching rows. Includes expired rows that have not been
-   * deleted yet.
-   */
+  /** Counts the rows that `list` would return. Fetches only expired rows that await deletion. */
   count<const Given extends AnyValues | undefined = undefined, Bound extends Scalar = Scalar>(
     this: CheckValues<Given, Fields>,
     values?: Given,
@@ -283,8 +280,8 @@ export type TableInTransaction<Types extends TableTypes> = TableInQuery<Types> &
  *
  * `expiresAt` names a field that holds the row's expiry time, as milliseconds since the Unix epoch
  * or a string such as `2030-01-31T12:00:00Z`. Expired rows are hidden according to the reader's
- * clock, and deleted soon afterwards. Rows with a missing or null value never expire. Timestamps in
- * seconds are rejected.
+ * clock, and deleted soon afterwards. Rows with a missing or null value never expire. `put` throws a
+ * TypeError for a time before July 1979, such as 0, a duration or seconds, or after the year 9999.
  *
  * @example
  * table({ schema: z.object({ buyer: z.string() }), indexes: { byBuyer: { on: ['buyer'] } } })

@@ -186,8 +186,9 @@ async function findHolders(
   )
 }
 
-function violation(index: StoredIndex, { key, holder }: Duplicate): TablesError {
+/** The message omits the other row's key, because it may identify another user. */
+function violation(index: StoredIndex, { key }: Duplicate): TablesError {
   const name = formatIndexName(index)
-  const message = `the rows ${holder} and ${JSON.stringify(key)} have the same ${index.on.map(formatField).join(' and ')}, and ${name} is unique`
+  const message = `the row ${JSON.stringify(key)} has the same ${index.on.map(formatField).join(' and ')} as another row, and ${name} is unique`
   return new TablesError('UNIQUE_VIOLATION', message, { index: name })
 }

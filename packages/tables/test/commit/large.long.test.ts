@@ -9,7 +9,7 @@ import { startBench } from '../support/virtual.ts'
 
 const tables = { rows: table({ indexes: { byCode: { on: ['code'], unique: true } } }) }
 
-test.for([undefined, 'app/'])(
+test.for(['', 'app/'])(
   "uses the server's transaction size limit (namespace: %s)",
   async (namespace) => {
     await using server = await startServer({ limits: { maxTxnOps: 4_000 } })

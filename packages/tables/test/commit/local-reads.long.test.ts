@@ -48,7 +48,7 @@ describe.for([
     expect(await toCode(near.read(({ rows }) => rows.get('a')))).toBe('TIMEOUT')
     expect(await toCode(near.transaction(({ rows }) => rows.get('a')))).toBe('TIMEOUT')
     expect(await toCode(near.transaction(({ rows }) => rows.put('b', { n: 3 })))).toBe('TIMEOUT')
-    const helper = () => near.read(({ rows }) => rows.get('a'), { timeoutMs: 100 })
+    const helper = () => near.read(({ rows }) => rows.get('a'), { nested: false, timeoutMs: 100 })
     expect(await near.read(() => toCode(helper()), LOCAL)).toBe('TIMEOUT')
     await cluster.admin.heal()
   })

@@ -16,7 +16,7 @@ const tables = {
 
 /** A service that uses every feature with state outside its rows. */
 function openService(client: EtcdClient) {
-  const db = database(client, { prefix: 'app/', strict: true, tables, onError() {} })
+  const db = database(client, { prefix: 'app/', tables, onError() {} })
   /** Returns the name of the row that the first call with this idempotency key wrote. */
   const credit = (idempotencyKey: string, name: string) =>
     db.transaction(({ credits }) => (credits.put(name, { source: name }), name), { idempotencyKey })

@@ -10,44 +10,35 @@ const SECONDS = NOW / 1_000 + 3_600
 const SENTINELS = [0, 1, -1, '0001-01-01T00:00:00Z']
 const TABLES = { tokens: table({ expiresAt: 'exp' }) }
 
-function openIn2030({ open }: Bench, strict = false) {
-  const db = open(TABLES, { strict })
+function openIn2030({ open }: Bench) {
+  const db = open(TABLES)
   db.link.skewMs = NOW
   return db
 }
 
 test.each([
-  ...[NOW, null, '9999-12-31T23:59:59Z'].map((exp) => [exp, 'resolved', 0, 'resolved']),
-  ...SENTINELS.map((exp) => [exp, 'resolved', 1, 'resolved']),
-  ...[3_600, NOW * 1_000].map((exp) => [exp, 'resolved', 1, 'TypeError']),
-  ...[SECONDS, 253_402_300_799, new Date(SECONDS).toISOString()].map((exp) => [
-    exp,
-    'TypeError',
-    0,
-    'TypeError',
-  ]),
-])("put() validates a row's expiry time (%s)", async (exp, ...expected) => {
-  const bench = await startBench()
-  const put = (strict: boolean) =>
-    toCode(openIn2030(bench, strict).transaction(({ tokens }) => tokens.put('a', { exp })))
-  expect([await put(false), bench.reported.length, await put(true)]).toEqual(expected)
+  ...[NOW, null, '9999-12-31T23:59:59Z'].map((exp) => [exp, 'resolved']),
+  ...[...SENTINELS, 3_600, NOW * 1_000].map((exp) => [exp, 'TypeError']),
+  ...[SECONDS, 253_402_300_799, new Date(SECONDS).toISOString()].map((exp) => [exp, 'TypeError']),
+])("put() validates a row's expiry time (%s)", async (exp, expected) => {
+  const db = openIn2030(await startBench())
+  expect(await toCode(db.transaction(({ tokens }) => tokens.put('a', { exp })))).toBe(expected)
 })
 
-test('strict mode accepts small timestamps when a fake clock starts at 0', async () => {
-  const db = (await startBench()).open(TABLES, { strict: true })
+test('put() accepts small timestamps when a fake clock starts at 0', async () => {
+  const db = (await startBench()).open(TABLES)
   for (const exp of [5_000, SECONDS])
     expect(await toCode(db.transaction(({ tokens }) => tokens.put('a', { exp })))).toBe('resolved')
 })
 
 test.each(
   [false, true].flatMap((isReady) => [
-    { isReady, exp: SECONDS, strict: false },
-    { isReady, exp: '2020-01-31T12:00:00', strict: false },
-    { isReady, exp: 3_600, strict: true },
+    { isReady, exp: SECONDS },
+    { isReady, exp: '2020-01-31T12:00:00' },
   ]),
 )(
   'ready() rejects if an existing row has an invalid expiry time (%j)',
-  async ({ isReady, exp, strict }) => {
+  async ({ isReady, exp }) => {
     const bench = await startBench()
     if (isReady) {
       await using earlier = openIn2030(bench)
@@ -59,7 +50,7 @@ test.each(
       if (isReady && typeof time === 'number')
         await client.put(`db/tokens._expiry/${encodeKey([time, key])}`, `"${key}"`)
     }
-    const db = openIn2030(bench, strict)
+    const db = openIn2030(bench)
     await expect(db.ready()).rejects.toThrow('db/tokens/invalid has an invalid expiry time')
     await bench.clock.sleep(3_000)
     expect(await db.read(({ tokens }) => tokens.count())).toBe(1)
@@ -90,13 +81,13 @@ test.each(['a', '\x80'])(
 )
 
 /** Declares an expiry over a row with the given time, and over a row that has really expired. */
-async function declareOver(exp: unknown, strict = false) {
+async function declareOver(exp: unknown) {
   const bench = await startBench()
   await bench.open({ tokens: table() }).transaction(({ tokens }) => {
     tokens.put('never', { exp })
     tokens.put('old', { exp: NOW - 1 })
   })
-  const db = openIn2030(bench, strict)
+  const db = openIn2030(bench)
   const listStored = async () =>
     (await bench.cluster.admin.client.range({ prefix: 'db/tokens/' })).pairs.map(({ key }) =>
       Buffer.from(key).toString().slice('db/tokens/'.length),
@@ -104,10 +95,10 @@ async function declareOver(exp: unknown, strict = false) {
   return { ...bench, db, listStored }
 }
 
-test.each(SENTINELS.flatMap((exp) => [false, true].map((strict) => ({ exp, strict }))))(
+test.each(SENTINELS)(
   'declaring an expiry keeps existing rows whose time may mean "never expires" (%j)',
-  async ({ exp, strict }) => {
-    const { db, open, clock, listStored } = await declareOver(exp, strict)
+  async (exp) => {
+    const { db, open, clock, listStored } = await declareOver(exp)
     const undeclared = open({ tokens: table() })
     undeclared.link.skewMs = NOW
     expect(await db.read(({ tokens }) => tokens.get('never'))).toEqual({ exp })
@@ -128,47 +119,12 @@ test('ready() succeeds after an external tool corrects a sentinel expiry time', 
   expect(await toCode(db.ready())).toBe('resolved')
 })
 
-test('put() with 0 does not expire a row until the expiry index is ready', async () => {
-  const { db, clock, reported, listStored } = await declareOver(0)
-  await db.transaction(async ({ tokens }) => {
-    tokens.put('never', { ...(await tokens.get('never'))!, uses: 1 })
-    tokens.put('new', { exp: 0 })
-  })
-  expect(await db.read(({ tokens }) => tokens.list())).toEqual([
-    { key: 'never', value: { exp: 0, uses: 1 } },
-    { key: 'new', value: { exp: 0 } },
-  ])
-  await clock.sleep(3_000)
-  expect(await listStored()).toEqual(['never', 'new'])
-  expect(reported).toContainEqual(expect.stringContaining('does not expire, because'))
+test('count() excludes expired rows while the expiry index is not ready', async () => {
+  const { db } = await declareOver(0)
+  expect(await db.read(({ tokens }) => tokens.count())).toBe(1)
 })
 
-test.for(['never', 'renamed'])(
-  'a kept sentinel row survives when another transaction writes it to the key "%s"',
-  async (key) => {
-    const { db, clock, listStored } = await declareOver(0)
-    expect(await toCode(db.ready())).toBe('UNREADABLE')
-    const row = await db.read(({ tokens }) => tokens.get('never'))
-    await db.transaction(({ tokens }) => {
-      if (key !== 'never') tokens.delete('never')
-      tokens.put(key, row)
-    })
-    await clock.sleep(3_000)
-    expect(await listStored()).toEqual([key])
-  },
-)
-
-test('put() with 0 expires a row in a new table without waiting for ready()', async () => {
-  const db = openIn2030(await startBench())
-  const own = await db.transaction(({ tokens }) => {
-    tokens.put('a', { exp: 0 })
-    return tokens.get('a')
-  })
-  expect([own, await db.read(({ tokens }) => tokens.get('a'))]).toEqual([undefined, undefined])
-  await db.ready()
-})
-
-test('put() with 0 warns in a process that does not declare expiresAt', async () => {
+test('put() rejects 0 in a process that does not declare expiresAt', async () => {
   const bench = await startBench()
   {
     await using declared = openIn2030(bench)
@@ -177,9 +133,9 @@ test('put() with 0 warns in a process that does not declare expiresAt', async ()
   const db = bench.open({ tokens: table() })
   db.link.skewMs = NOW
   await db.transaction(({ tokens }) => tokens.put('a', { exp: NOW }))
-  expect(bench.reported).toEqual([])
-  await db.transaction(({ tokens }) => tokens.put('a', { exp: 0 }))
-  expect(bench.reported).toEqual([expect.stringContaining('already expired')])
+  await expect(db.transaction(({ tokens }) => tokens.put('a', { exp: 0 }))).rejects.toThrow(
+    'such as 0',
+  )
 })
 
 test('a sentinel that another process writes to a ready table expires, with a warning', async () => {
@@ -190,7 +146,7 @@ test('a sentinel that another process writes to a ready table expires, with a wa
   expect(await db.read(({ tokens }) => tokens.get('a'))).toBeUndefined()
   await bench.clock.sleep(3_000)
   expect(await db.read(({ tokens }) => tokens.count())).toBe(0)
-  expect(bench.reported).toEqual([expect.stringContaining('already expired')])
+  expect(bench.reported).toEqual([expect.stringContaining('such as 0')])
 })
 
 test.each(SENTINELS)('importRows() stops at a row with the expiry time %s', async (exp) => {

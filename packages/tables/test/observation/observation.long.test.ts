@@ -27,14 +27,16 @@ async function scrape(db: Pick<OpenDatabase, 'metrics'>): Promise<Record<string,
   )
 }
 
-const increment = (db: OpenDatabase<typeof TABLES>): Promise<void> =>
-  db.transaction(async ({ counters }) => counters.put('a', ((await counters.get('a')) ?? 0) + 1))
+const increment = (db: OpenDatabase<typeof TABLES>, within?: object): Promise<void> =>
+  db.transaction(async ({ counters }) => counters.put('a', ((await counters.get('a')) ?? 0) + 1), {
+    within,
+  })
 
 test('metrics count top-level calls by outcome and ignore nested calls', async () => {
   const db = (await startBench()).open(TABLES)
   const never = (): Promise<never> => new Promise(() => {})
   const stop = new AbortController()
-  await db.transaction(() => increment(db))
+  await db.transaction((tx) => increment(db, tx))
   await db.read(({ counters }) => counters.get('a'))
   await toCode(db.transaction(() => Promise.reject(new Error('sold out'))))
   await toCode(
@@ -136,7 +138,7 @@ test("publishes trace events for each call in the caller's async context", async
     onTestFinished(() => void unsubscribe(`tracing:coracle.tables:${event}`, listener))
   }
   await Promise.all(
-    range(2).map((id) => request.run(id, () => db.transaction(() => increment(db)))),
+    range(2).map((id) => request.run(id, () => db.transaction((tx) => increment(db, tx)))),
   )
   await toCode(db.read(() => {}, { signal: AbortSignal.abort('gone') }))
   const transaction = {

@@ -75,15 +75,9 @@ test('one transaction can cancel many jobs by key', async () => {
   expect(await db.read(({ jobs }) => jobs.count())).toBe(0)
 })
 
-test.each(['count', 'page'] as const)(
-  '%s() rejects group: undefined in strict mode',
-  async (verb) => {
-    const { open, reported } = await startBench()
-    const select = (strict: boolean, options: object) =>
-      open(TABLES, { strict }).read(async ({ jobs }) => await jobs[verb](options))
-    await select(true, {})
-    await expect(select(true, { group: undefined })).rejects.toThrow('undefined as its group')
-    await select(false, { group: undefined })
-    expect(reported).toEqual([expect.stringContaining(`jobs.${verb} has undefined as its group`)])
-  },
-)
+test.each(['count', 'page'] as const)('%s() rejects group: undefined', async (verb) => {
+  const db = (await startBench()).open(TABLES)
+  const select = (options: object) => db.read(async ({ jobs }) => await jobs[verb](options))
+  await select({})
+  await expect(select({ group: undefined })).rejects.toThrow('undefined as its group')
+})

@@ -33,9 +33,9 @@ const crashHalfway = (tx: Tx, row: Ticket) => {
 const readPrices = async (db: OpenDatabase<typeof TABLES>) =>
   (await db.read(({ tickets }) => tickets.list())).map(({ value }) => value.price)
 
-async function start(strict: boolean) {
+async function start() {
   const bench = await startBench()
-  const db = bench.open(TABLES, { strict })
+  const db = bench.open(TABLES)
   await db.transaction(({ tickets }) => {
     for (const price of PRICES)
       tickets.put([price < 10 ? '1' : '17', price], { price, tags: ['a', 'b'] })
@@ -46,6 +46,8 @@ async function start(strict: boolean) {
 test.for<['tickets' | 'tickets.byPrice' | 'tickets.byTag', EachOptions, string]>([
   ['tickets', { prefix: '1' }, 'composite keys'],
   ['tickets', { prefix: '' }, 'empty prefix'],
+  ['tickets', { prefix: [] }, 'empty prefix'],
+  ['tickets.byPrice', { prefix: [] }, 'empty prefix'],
   ['tickets', { from: undefined }, 'is undefined'],
   ['tickets', { prefix: ['1'], to: '5' }, 'different type'],
   ['tickets', { to: ['1', '5'] }, 'different type'],
@@ -55,16 +57,14 @@ test.for<['tickets' | 'tickets.byPrice' | 'tickets.byTag', EachOptions, string]>
 ])(
   'each() detects a range that would select unintended rows (target: %s, options: %o)',
   async ([over, options, message]) => {
-    const { db, open, reported } = await start(true)
+    const { db } = await start()
     await expect(db.each(over, options, remove)).rejects.toThrow(message)
     expect(await readPrices(db)).toEqual(PRICES)
-    expect(await open(TABLES).each(over, options, remove)).toBeGreaterThan(0)
-    expect(reported.filter((each) => each.includes(message))).toHaveLength(1)
   },
 )
 
-test('list, count and page reject ambiguous ranges in strict mode', async () => {
-  const { db } = await start(true)
+test('list, count and page reject ambiguous ranges', async () => {
+  const { db } = await start()
   await db.read(async ({ tickets }) => {
     await expect(tickets.list({ prefix: '1' })).rejects.toThrow('composite keys')
     await expect(tickets.count({ prefix: undefined })).rejects.toThrow('undefined')
@@ -81,18 +81,15 @@ test.for([
 ] as const)(
   'list, page and count apply the same checks (%s, %o)',
   async ([over, options, message]) => {
-    const { db, open, reported } = await start(true)
+    const { db } = await start()
     for (const verb of ['list', 'page', 'count'] as const) {
       // Call the methods as JavaScript would, because the types reject these options.
-      const select = (on: typeof db): Promise<unknown> =>
-        on.read(({ tickets }) =>
-          over === 'table'
-            ? Reflect.apply(tickets[verb], tickets, [options])
-            : Reflect.apply(tickets.byPrice[verb], tickets.byPrice, [[], options]),
-        )
-      await expect(select(db)).rejects.toThrow(message)
-      await select(open(TABLES))
-      expect(reported.splice(0)).toEqual([expect.stringContaining(message)])
+      const selecting = db.read(({ tickets }): unknown =>
+        over === 'table'
+          ? Reflect.apply(tickets[verb], tickets, [options])
+          : Reflect.apply(tickets.byPrice[verb], tickets.byPrice, [[], options]),
+      )
+      await expect(selecting).rejects.toThrow(message)
     }
   },
 )
@@ -101,7 +98,7 @@ test("count checks the transaction's own writes", async () => {
   const schema = typed<{ price: number | string }>()
   const indexes = { byPrice: { on: ['price'] } } as const
   const tables = { rows: table({ key: typed<string | [string, string]>(), schema, indexes }) }
-  const db = (await startBench()).open(tables, { strict: true })
+  const db = (await startBench()).open(tables)
   await db.transaction(async ({ rows }) => {
     rows.put(['20', 'a'], { price: 1 })
     await expect(rows.count({ prefix: '2' })).rejects.toThrow('composite keys')
@@ -113,19 +110,8 @@ test("count checks the transaction's own writes", async () => {
   })
 })
 
-test.for(['tickets', 'tickets.byPrice'] as const)(
-  'each() warns that an empty array prefix selects all rows of %s',
-  async (over) => {
-    const { db, reported } = await start(true)
-    await db.each(over, {}, () => {})
-    expect(reported).toEqual([])
-    expect(await db.each(over, { prefix: [] }, remove)).toBe(PRICES.length)
-    expect(reported).toEqual([expect.stringContaining('empty prefix')])
-  },
-)
-
 test('type-checks each() options against the table definition', async () => {
-  const { db } = await start(true)
+  const { db } = await start()
   // @ts-expect-error: the prefix of a composite key is an array
   await expect(db.each('tickets', { prefix: '1' }, remove)).rejects.toThrow(TypeError)
   // @ts-expect-error: the second part of the key is a number
@@ -137,7 +123,7 @@ test('type-checks each() options against the table definition', async () => {
 })
 
 test('each() type-checks when called from generic code', async () => {
-  const { db } = await start(true)
+  const { db } = await start()
   const skip = () => {}
   const countAll = <Tables extends Definitions>(
     on: OpenDatabase<Tables>,
@@ -159,7 +145,7 @@ test('each() type-checks when called from generic code', async () => {
 test.for(['tickets.byPrice', 'tickets.byTag'] as const)(
   'a resumed migration updates each row exactly once (scanning: %s)',
   async (over) => {
-    const { db, open, cluster } = await start(false)
+    const { db, open, cluster } = await start()
     const options = { name: 'cents', once: false }
     await expect(db.each(over, options, crashHalfway)).rejects.toThrow('crash')
     await open(TABLES).each(over, options, toCents)
@@ -170,34 +156,20 @@ test.for(['tickets.byPrice', 'tickets.byTag'] as const)(
 )
 
 test('a new scan ignores leftover state from a completed scan', async () => {
-  const { db, cluster } = await start(false)
+  const { db, cluster } = await start()
   const options = { name: 'cents', once: false }
   await expect(db.each('tickets.byPrice', options, crashHalfway)).rejects.toThrow('crash')
   await cluster.admin.client.delete('db/.walks/cents')
   expect(await db.each('tickets.byPrice', options, remove)).toBe(PRICES.length)
 })
 
-test('strict mode rejects resuming a scan with a different range', async () => {
-  const { db, open, reported } = await start(true)
-  const lenient = open(TABLES)
-  const scan = (on: typeof db, bounds: EachOptions, visit = toCents) =>
-    on.each('tickets', { ...bounds, name: 'cents', once: true }, visit)
-  await expect(scan(db, { to: '2' }, crashHalfway)).rejects.toThrow('crash')
-  await expect(scan(lenient, { to: ['1', 2] })).rejects.toMatchObject({ code: 'INCOMPATIBLE' })
-  await expect(scan(db, { to: '3' })).rejects.toThrow('bounds {"to":"2"}')
-  await scan(lenient, { to: '3' })
-  expect(reported).toEqual([expect.stringContaining('different bounds')])
+test('each() rejects resuming a scan with a different range', async () => {
+  const { db } = await start()
+  const scan = (bounds: EachOptions, visit = toCents) =>
+    db.each('tickets', { ...bounds, name: 'cents', once: true }, visit)
+  await expect(scan({ to: '2' }, crashHalfway)).rejects.toThrow('crash')
+  await expect(scan({ to: ['1', 2] })).rejects.toMatchObject({ code: 'INCOMPATIBLE' })
+  await expect(scan({ to: '3' })).rejects.toThrow('bounds {"to":"2"}')
+  await scan({ to: '2' })
   expect(await readPrices(db)).toEqual(CENTS)
-})
-
-test('a delete-only scan can resume with a smaller `to` bound', async () => {
-  const { db, reported } = await start(false)
-  const clean = (bounds: EachOptions, visit = remove) =>
-    db.each('tickets.byPrice', { ...bounds, name: 'cleanup' }, visit)
-  const crash = (tx: Tx, row: Ticket) => (row.key[1] < 10 ? remove : crashHalfway)(tx, row)
-  await expect(clean({ from: 1, to: 19 }, crash)).rejects.toThrow('crash')
-  await expect(clean({ from: 0, to: 19 })).rejects.toMatchObject({ code: 'INCOMPATIBLE' })
-  await clean({ from: 1, to: 18 })
-  expect(await readPrices(db)).toEqual([0, 18, 19])
-  expect(reported).toEqual([expect.stringContaining('different bounds')])
 })

@@ -20,8 +20,8 @@ const readLag = async (db: Db) =>
 const countKeys = async ({ cluster }: Bench, prefix = 'db/rooms') =>
   (await cluster.admin.client.range({ prefix }, { countOnly: true })).count
 
-test('strict mode rejects a put that would make a row too large to delete', async () => {
-  const db = (await startBench()).open(TABLES, { limits, strict: true })
+test('rejects a put that would make a row too large to delete', async () => {
+  const db = (await startBench()).open(TABLES, { limits })
   expect([await resize(db, 12), await resize(db, 13), await remove(db)]).toEqual([
     'resolved',
     'TOO_LARGE',
@@ -29,18 +29,17 @@ test('strict mode rejects a put that would make a row too large to delete', asyn
   ])
 })
 
-test('warns in non-strict mode when a row becomes too large to delete', async () => {
-  const { open, reported } = await startBench()
-  const [db, strict] = [open(TABLES, { limits }), open(TABLES, { limits, strict: true })]
-  for (const people of [10, 20]) expect(await resize(db, people)).toBe('resolved')
-  expect(reported).toEqual([expect.stringContaining('deleting the row would exceed maxTxnOps')])
-  expect([await resize(strict, 13), await remove(db)]).toEqual(['resolved', 'TOO_LARGE'])
+test('a row that is too large to delete can shrink', async () => {
+  const { open } = await startBench()
+  expect(await resize(open(TABLES), 20)).toBe('resolved')
+  const db = open(TABLES, { limits })
+  expect([await resize(db, 13), await remove(db)]).toEqual(['resolved', 'TOO_LARGE'])
 })
 
 test('deletes an expired row that has more index entries than maxTxnOps', async () => {
   const bench = await startBench()
   const db = bench.open(TABLES, { limits: DEFAULT_LIMITS })
-  for (const people of [100, 200, 300]) await resize(db, people, 2_000)
+  await resize(bench.open(TABLES, { limits: { maxTxnOps: 1_000 } }), 300, 2_000)
   expect(await remove(db)).toBe('TOO_LARGE')
   await bench.clock.sleep(4_000)
   expect([await countKeys(bench), await readLag(db)]).toEqual([0, 0])
@@ -48,8 +47,11 @@ test('deletes an expired row that has more index entries than maxTxnOps', async 
 
 test('skips and reports an expired row that is too large to delete', async () => {
   const bench = await startBench()
+  {
+    await using writer = bench.open(TABLES)
+    await resize(writer, 50, 2_000)
+  }
   const db = bench.open(TABLES, { limits })
-  for (const step of range(6)) await resize(db, 10 * step, 2_000)
   await db.transaction(({ rooms }) => rooms.put('small', { until: 3_000 }))
   await bench.clock.sleep(7_000 - bench.clock.now)
   expect([await countKeys(bench, 'db/rooms/'), Math.round(await readLag(db))]).toEqual([1, 5])

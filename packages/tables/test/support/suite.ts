@@ -445,13 +445,12 @@ export function testTables(start: () => Promise<Server>): void {
 
     const earlier = openWith({ notes: table<object, number>() })
     await earlier.each('notes', { name: 'end', once: true }, (all, { key, value }) =>
-      all.notes.put(key, { ...value, until: 0 }),
+      all.notes.put(key, { ...value, until: Date.UTC(2000, 0) }),
     )
     await using _ = await pretendFull(cluster.connect({ user: ROOT }))
     openWith({ notes })
     await until(async () => (await connect().range({ prefix: `${prefix}notes` })).count === 0)
-    // The writer and the process that deletes the rows each warn once.
-    expect(reported).toEqual(Array(2).fill(expect.stringContaining('already expired')))
+    expect(reported).toEqual([])
   })
 
   test('calls fail immediately if the user lacks permission for the database prefix', async () => {

@@ -46,7 +46,7 @@ test.for([1, 2])(
       code: `${pick(WORDS)}.${codes++}`,
       tags: range(below(4)).map(() => pick(WORDS)),
       address: { city: pick(WORDS) },
-      until: pick([null, null, 0, Date.UTC(9000, 0)]),
+      until: pick([null, null, Date.UTC(2000, 0), Date.UTC(9000, 0)]),
     })
     const expiring = server.open({ rows: table({ schema, indexes, expiresAt: 'until' }) })
     await expiring.ready()
@@ -82,9 +82,10 @@ test.for([1, 2])(
         const first = await page()
         return [listed, first, await page(first.next)]
       }
-      const expected = await general.read(query)
+      // Both paths must also reject the same bounds, if the keys have mixed types.
+      const expected = await general.read(query).catch(String)
       scans.mockClear()
-      expect(JSON.stringify(await direct.read(query))).toBe(JSON.stringify(expected))
+      expect(JSON.stringify(await direct.read(query).catch(String))).toBe(JSON.stringify(expected))
       expect(scans).not.toHaveBeenCalled()
     }
   },

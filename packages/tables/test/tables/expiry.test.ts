@@ -45,7 +45,7 @@ test('reads skip expired rows that have not been deleted yet', async () => {
     ])
   expect(await read()).toEqual(['0', 'a1', 'a0,a1', 'a0', 23])
   await bench.clock.sleep(5_000)
-  expect(await read()).toEqual([undefined, undefined, 'c,d', 'c', 23])
+  expect(await read()).toEqual([undefined, undefined, 'c,d', 'c', 2])
 })
 
 test('a new row can reuse the unique value of an expired row', async () => {
@@ -164,4 +164,67 @@ test('rejects invalid expiry times and a changed expiresAt field', async () => {
   await expect(other.ready()).rejects.toThrow('drop the index sessions._expiry')
   // @ts-expect-error The row has no such field.
   table({ schema, expiresAt: 'untill' })
+})
+
+test('count() agrees with list(), including the expired rows of the transaction itself', async () => {
+  const bench = await startBench()
+  const db = await openWithoutSweeper(bench)
+  await db.transaction(({ sessions }) => {
+    for (const at of range(12))
+      sessions.put(`${at}`, { user: `u${at % 2}`, token: `t${at}`, until: at % 3 ? null : 10 })
+  })
+  await bench.clock.sleep(100)
+  await db.transaction(async ({ sessions }) => {
+    const { byUser, byToken } = sessions
+    const count = () =>
+      Promise.all([
+        sessions.count(),
+        sessions.count({ to: '4' }),
+        byUser.count('u0'),
+        byToken.count(),
+      ])
+    const list = () =>
+      Promise.all([sessions.list(), sessions.list({ to: '4' }), byUser.list('u0'), byToken.list()])
+    expect(await count()).toEqual([8, 4, 4, 8])
+    sessions.put('0', { user: 'u0', token: 't0' })
+    sessions.put('2', { user: 'u0', token: 't2', until: 20 })
+    sessions.put('new', { user: 'u0', token: 't6' })
+    sessions.put('old', { user: 'u0', token: 't1', until: 20 })
+    sessions.delete('3')
+    expect(await count()).toEqual((await list()).map(({ length }) => length))
+  })
+})
+
+test('count() reads no live rows, and its commit needs no comparison per expired row', async () => {
+  const bench = await startBench()
+  await (await openWithoutSweeper(bench)).close()
+  const db = bench.open(EARLIER, { limits: { maxTxnOps: 20 } })
+  for (const at of range(30))
+    await db.transaction(({ sessions }) => sessions.put(`${at}`, { user: 'a', until: -1 }))
+  await bench.cluster.admin.client.put('db/sessions/live', 'parsing this row would fail')
+  const counts = await db.transaction(async ({ sessions }) => {
+    sessions.put('own', { user: 'a' })
+    return [await sessions.count(), await sessions.byUser.count('a')]
+  })
+  expect(counts).toEqual([2, 1])
+})
+
+test('a transaction is retried if an expired row that it did not count changes', async () => {
+  const bench = await startBench()
+  const [db, other] = [await openWithoutSweeper(bench), bench.open(EARLIER)]
+  const assign = (live: string, expired: string) =>
+    other.transaction(({ sessions }) => {
+      sessions.put('live', { user: live })
+      sessions.put('expired', { user: expired, until: -1 })
+    })
+  await assign('a', 'b')
+  const counting = db.transaction(async ({ sessions }) => {
+    const count = await sessions.byUser.count('a')
+    await bench.clock.sleep(200)
+    sessions.put('result', {})
+    return count
+  })
+  await bench.clock.sleep(50)
+  await assign('b', 'a')
+  expect(await counting).toBe(0)
 })

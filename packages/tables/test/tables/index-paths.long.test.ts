@@ -16,19 +16,17 @@ test.each([
 ])(
   "detects an index path that does not match the row's structure (path: %j, row: %j)",
   async (field, row, text) => {
-    const { open, reported } = await startBench()
-    const put = (strict: boolean) =>
-      open(declare(field), { strict }).transaction(({ rows }) => rows.put('k', row))
-    await expect(put(true)).rejects.toThrow(text)
-    await put(false)
-    expect(reported).toEqual([expect.stringContaining(text)])
+    const { open } = await startBench()
+    const db = open(declare(field))
+    await expect(db.transaction(({ rows }) => rows.put('k', row))).rejects.toThrow(text)
+    await open({ rows: table() }).transaction(({ rows }) => rows.put('k', row))
     await open({ rows: table() }).dropIndex('rows.by')
-    await expect(open(declare(field), { strict: true }).ready()).rejects.toThrow(text)
+    await expect(open(declare(field)).ready()).rejects.toThrow(text)
   },
 )
 
 test('can index a field whose name contains a dot', async () => {
-  const db = (await startBench()).open(declare({ path: ['a.b'] }), { strict: true })
+  const db = (await startBench()).open(declare({ path: ['a.b'] }))
   await db.transaction(({ rows }) =>
     [{ 'a.b': 1 }, { 'a.b': null }, { a: 1 }, {}].forEach((row, at) => rows.put(`${at}`, row)),
   )

@@ -170,7 +170,7 @@ test('exportRows() returns a consistent snapshot and omits expired rows', async 
     if (exported.push(line) === 1) await db.transaction(({ users }) => users.delete(29))
   expect(exported).toEqual(lines)
   await db.transaction(({ sessions }) => {
-    sessions.put('old', { until: 1 })
+    sessions.put('old', { until: Date.UTC(2000, 0) })
     sessions.put('new', {})
   })
   expect(await collect(db.exportRows('sessions'))).toEqual(['{"key":"new","value":{}}\n'])

@@ -39,15 +39,9 @@ export interface StepContext {
    */
   readonly pause: () => Promise<void>
   /**
-   * The consistency level for nested `db.read` calls. A `linearizable` read inside a `local` read
-   * takes a new snapshot, so it may see newer data than the outer read.
+   * The consistency level for nested `db.read` calls. It must match that of an outer read.
    */
   readonly consistency?: 'local' | 'linearizable'
-  /**
-   * If true, each nested transaction passes the outer transaction in the `within` option, as the
-   * database requires in strict mode.
-   */
-  readonly isExplicit?: boolean
 }
 
 class StepError extends Error {
@@ -60,7 +54,6 @@ export async function runSteps(
   context: StepContext,
 ): Promise<Output> {
   const { rows } = tx
-  const within = context.isExplicit ? tx : undefined
   const output: unknown[] = []
   for (const step of steps) {
     if (step.type === 'throw') throw Object.assign(new StepError(), { output })
@@ -75,9 +68,9 @@ export async function runSteps(
       output.push(await rows.byItem.count([], { from: step.from }))
     else if (step.type === 'by-color') output.push(await rows.byColor.list(step.color))
     else if (step.type === 'by-badge') output.push((await rows.byBadge.get(step.badge)) ?? null)
-    else if (step.type === 'nested') output.push(await runNested(step.steps, context, within))
+    else if (step.type === 'nested') output.push(await runNested(step.steps, context, tx))
     else if (step.type === 'side-by-side')
-      await Promise.all(step.keys.map((key) => debit(key, context, within)))
+      await Promise.all(step.keys.map((key) => debit(key, context, tx)))
     else {
       const read = await Promise.all(keysRead(step).map((key) => rows.get(key)))
       output.push(read.map((row) => row ?? null))
@@ -100,7 +93,7 @@ export function toOutput(error: unknown): Output {
   throw error
 }
 
-function runNested(steps: readonly Step[], context: StepContext, within?: object): Promise<Output> {
+function runNested(steps: readonly Step[], context: StepContext, within: object): Promise<Output> {
   const body = (tables: object): Promise<Output> => runSteps(tables as Tables, steps, context)
   const { db, consistency = 'linearizable' } = context
   return (
@@ -108,7 +101,7 @@ function runNested(steps: readonly Step[], context: StepContext, within?: object
   ).catch(toOutput)
 }
 
-function debit(key: number, { db }: StepContext, within?: object): Promise<void> {
+function debit(key: number, { db }: StepContext, within: object): Promise<void> {
   return db.transaction(
     async ({ rows }) => {
       const row = await rows.get(key)
