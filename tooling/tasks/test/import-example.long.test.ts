@@ -18,7 +18,7 @@ async function importRow(row: object): Promise<unknown> {
     import { startEmbedded } from '@coracle/embedded'
     import { database, table } from '@coracle/tables'
     const server = await startEmbedded({ location: 'data', log() {} })
-    const db = database(server.client, { prefix: 'app/', strict: true, tables: { users: table() } })
+    const db = database(server.client, { prefix: 'app/', tables: { users: table() } })
     ${stripTypes(example)}
     const rows = await db.read(({ users }) => users.list())
     console.log(JSON.stringify(rows.map(({ key }) => key)))

@@ -162,7 +162,7 @@ const TYPED_PROGRAM = `
     const server = await startServer()
     const etcd: EtcdClient = server.client
     const seats = table({ schema: typed<{ buyer: string }>() })
-    const db = database(etcd, { prefix: 'shop/', strict: true, tables: { seats } })
+    const db = database(etcd, { prefix: 'shop/', tables: { seats } })
     await coordination(etcd).lock('A1', () => db.transaction((tx) => tx.seats.put('A1', { buyer: 'ada' })))
     // @ts-expect-error A key is no number: the types were found, and are not \`any\`.
     const wrong = () => etcd.get(1)

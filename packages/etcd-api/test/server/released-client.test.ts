@@ -54,11 +54,17 @@ test('ignores extra properties in options and key ranges', async () => {
   expect((await client.delete({ ...own, to: 'r' }, own)).deleted).toBe(1)
 })
 
-test('a prefix takes precedence over from and to in a key range', async () => {
+test('a prefix takes precedence over from and to in a read, and a delete rejects the combination', async () => {
   const keys = { prefix: 'p/', from: 'z' }
   await client.put('p/1', 'first')
   expect((await client.get(keys as never))?.text).toBe('first')
-  expect((await client.delete(keys)).deleted).toBe(1)
+  await expect(client.delete(keys)).rejects.toThrow(TypeError)
+})
+
+test('a read rejects an undefined upper bound', async () => {
+  await expect(async () => client.range({ from: 'p', to: undefined } as never)).rejects.toThrow(
+    TypeError,
+  )
 })
 
 test('`call` returns 64-bit integers as numbers, except for ids', async () => {

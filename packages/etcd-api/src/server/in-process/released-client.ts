@@ -33,7 +33,7 @@ export function releasedClient(
     get: async (key, options) => (await range(key, options)).pairs[0] ?? null,
     range,
     put: (key, value, options) => client.put(key, value, stripRejectedOptions(options)),
-    delete: (keys, options) => client.delete(prefixFirst(keys), stripRejectedOptions(options)),
+    delete: (keys, options) => client.delete(keys, stripRejectedOptions(options)),
     txn: (txn, options) => client.txn(txn, stripRejectedOptions(options)),
     lease: (ttl, options) => client.lease(truncated(ttl), stripRejectedOptions(options)),
     watch: (keys, options) =>
@@ -63,7 +63,7 @@ function stripRejectedOptions<Options extends CallOptions>(options?: Options): O
 function toReadKeys(keys: Keys): Keys {
   if (typeof keys !== 'object' || keys === null || 'prefix' in keys || !('from' in keys))
     return prefixFirst(keys)
-  return keys.to === undefined ? { from: keys.from } : { from: keys.from, to: keys.to }
+  return 'to' in keys ? { from: keys.from, to: keys.to } : { from: keys.from }
 }
 
 /** Drops `from` and `to` from a key range that also has a `prefix`. */
