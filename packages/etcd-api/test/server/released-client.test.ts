@@ -51,7 +51,9 @@ test('ignores extra properties in options and key ranges', async () => {
   expect((await first).value.pair.keyText).toBe('q')
   await events.return?.()
   expect((await client.range(own, own)).count).toBe(1)
-  expect((await client.delete({ ...own, to: 'r' }, { ...own, limit: undefined } as never)).deleted).toBe(1)
+  expect(
+    (await client.delete({ ...own, to: 'r' }, { ...own, limit: undefined } as never)).deleted,
+  ).toBe(1)
 })
 
 test('a prefix takes precedence over from and to in a read, and a delete rejects the combination', async () => {

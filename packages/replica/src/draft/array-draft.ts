@@ -1,5 +1,8 @@
 import { type Convert, DRAFT, Draft, type Key, keepOpen } from './draft.ts'
 
+/** Each `splice` renumbers the written slots after it. Beyond this total, a copy of the state is faster. */
+const MAX_MOVED_SLOTS = 200_000
+
 /**
  * The draft of an array. `written` is keyed by *slot*, an element's position in `#source`, so that
  * `shift` does not visit every element. Holes and named properties need a copy of the state.
@@ -9,6 +12,7 @@ export class ArrayDraft extends Draft<unknown[]> {
   #source = this.base
   #start = 0
   #end = this.base.length
+  #movedSlots = 0
 
   get(_: object, key: Key): unknown {
     if (key === 'length') return this.#length
@@ -35,7 +39,8 @@ export class ArrayDraft extends Draft<unknown[]> {
     }
   }
 
-  set(_: object, key: Key, value: unknown): boolean {
+  set(_: object, key: Key, value: unknown, receiver: unknown): boolean {
+    if (receiver !== this.view) this.transaction.giveUp(null)
     const isLength = key === 'length'
     const index = isLength ? toIndex(String(value)) : toIndex(key)
     if (index < 0 || index > this.#length) this.transaction.giveUp(this)
@@ -77,6 +82,13 @@ export class ArrayDraft extends Draft<unknown[]> {
     this.written?.forEach((value, slot) => (target[slot as number] = convert(value)))
     if (this.#start === 1) target.shift()
     else if (this.#start > 1) target.splice(0, this.#start)
+  }
+
+  override reset(): void {
+    super.reset()
+    this.#source = this.base
+    this.#start = 0
+    this.#end = this.base.length
   }
 
   protected stepTo(key: unknown): string {
@@ -128,6 +140,8 @@ export class ArrayDraft extends Draft<unknown[]> {
     this.#source.splice(slot, length, ...items.map(() => undefined))
     this.#end += growth
     const later = ([...written] as [number, unknown][]).filter(([at]) => at >= slot)
+    this.#movedSlots += written.size
+    if (this.#movedSlots > MAX_MOVED_SLOTS) this.transaction.giveUp(this)
     for (const [at] of later) written.delete(at)
     for (const [at, value] of later) if (at >= slot + length) written.set(at + growth, value)
     items.forEach((item, at) => written.set(slot + at, item))

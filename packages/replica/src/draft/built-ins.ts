@@ -5,22 +5,24 @@
 import { types } from 'node:util'
 import type { Owner } from './draft.ts'
 
-/** Runs synchronous code with versions of these functions that accept drafts, then restores them. */
+/**
+ * Runs synchronous code with versions of these functions that accept drafts, then restores them.
+ * Gives up if the program has frozen them.
+ */
 export function withDraftAwareBuiltIns(transaction: Owner, code: () => unknown): unknown {
   const { isMap, isSet } = types
   const clone = structuredClone
-  const install = (...all: [clone: unknown, isMap: unknown, isSet: unknown]): void => {
-    ;(globalThis as Record<string, unknown>)['structuredClone'] = all[0]
-    ;(types as Record<string, unknown>)['isMap'] = all[1]
-    ;(types as Record<string, unknown>)['isSet'] = all[2]
-  }
-  install(
-    (value: unknown, options?: never) => clone(transaction.copyOf(value), options),
-    (value: unknown) => isMap(transaction.original(value)),
-    (value: unknown) => isSet(transaction.original(value)),
-  )
+  const install = (...all: [clone: unknown, isMap: unknown, isSet: unknown]): boolean =>
+    Reflect.set(globalThis, 'structuredClone', all[0]) &&
+    Reflect.set(types, 'isMap', all[1]) &&
+    Reflect.set(types, 'isSet', all[2])
   try {
-    return code()
+    const isInstalled = install(
+      (value: unknown, options?: never) => clone(transaction.copyOf(value), options),
+      (value: unknown) => isMap(transaction.original(value)),
+      (value: unknown) => isSet(transaction.original(value)),
+    )
+    return isInstalled ? code() : transaction.giveUp(null)
   } finally {
     install(clone, isMap, isSet)
   }

@@ -78,6 +78,11 @@ export class CollectionDraft extends Draft<Collection> {
     )
   }
 
+  override reset(): void {
+    super.reset()
+    this.#isCleared = false
+  }
+
   protected stepTo(key: unknown): string {
     return stepTo(this.base, 1, key)
   }

@@ -79,6 +79,11 @@ export abstract class Draft<Base extends object = object> implements ProxyHandle
   abstract get(target: object, key: Key): unknown
   protected abstract stepTo(key: unknown): string
 
+  /** Forgets the changes once the base object has them. A getter in a result can still read the draft. */
+  reset(): void {
+    this.written = this.removed = this.#current = null
+  }
+
   getPrototypeOf(): object | null {
     return Object.getPrototypeOf(this.base)
   }

@@ -12,7 +12,9 @@ export class RecordDraft extends Draft {
     return key === DRAFT ? this : Reflect.get(this.getPrototypeOf() ?? NO_PROTOTYPE, key, this.view)
   }
 
-  set(_: object, key: Key, value: unknown): boolean {
+  set(_: object, key: Key, value: unknown, receiver: unknown): boolean {
+    // Neither assignment changes a property of this object.
+    if (receiver !== this.view || key === '__proto__') this.transaction.giveUp(null)
     this.change().set(key, value)
     return true
   }
