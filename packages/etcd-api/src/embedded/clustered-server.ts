@@ -17,7 +17,6 @@ import { checkFunction, copyOptions, omitUndefined } from '@coracle/raft-core/ch
 import { hasUnappliedAuthChange } from '../services/access/unapplied-auth.ts'
 import { etcdMetrics } from '../services/metrics/etcd-metrics.ts'
 import { memberIdOf } from '../protocol/ids.ts'
-import { embeddedAccess } from '../server/http/access-control.ts'
 import { type EtcdServerOptions, type RunningEtcdServer, serveEtcd } from '../server/server.ts'
 import { SERVER_OPTIONS, warnUnknownServerOptions } from '../services/options/unknown-options.ts'
 import { Clients } from './clients.ts'
@@ -132,7 +131,6 @@ export async function startClusteredServer<Started extends StartedMember>(
     server = await serveEtcd({
       defragment: async () => await started.defragment?.(),
       ...others,
-      ...embeddedAccess(others),
       ...parts,
       node,
       stateMachine,

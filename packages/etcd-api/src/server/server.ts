@@ -21,7 +21,11 @@ import { releasedClient } from './in-process/released-client.ts'
 import type { EtcdClient } from '../deprecated.ts'
 import { type Gateway, jsonGateway } from './gateway/gateway.ts'
 import { toGrpcHandler } from './grpc/grpc-adapter.ts'
-import { type AccessOptions, checkAccessOptions } from './http/access-control.ts'
+import {
+  type AccessOptions,
+  checkAccessOptions,
+  resolveBrowserHosts,
+} from './http/access-control.ts'
 import { httpServer } from './http/http-server.ts'
 import {
   type EtcdServicesOptions,
@@ -180,10 +184,9 @@ export async function serveEtcd(options: EtcdServerOptions): Promise<RunningEtcd
   const http = httpServer({ ...options, gateway, endpoints })
   // The host whitelist does not apply to the metrics port, because health probes and scrapers may
   // use any of the member's addresses.
-  const { corsOrigins = [], browserHosts = ['*'] } = options
   const endpointsOnly = httpServer({
-    corsOrigins,
-    browserHosts,
+    corsOrigins: options.corsOrigins ?? [],
+    browserHosts: resolveBrowserHosts(options),
     gateway: null,
     endpoints: metricsPortEndpoints,
   })

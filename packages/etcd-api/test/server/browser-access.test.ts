@@ -114,10 +114,17 @@ test('an embedded server rejects a string in place of a list of origins', async 
 })
 
 describe('etcdServer', () => {
-  test('accepts any origin and host by default', async () => {
-    await using harness = await startHarness()
-    expect(await put(harness.address, { ...FOREIGN, host: 'db.example' })).toBe(200)
-  })
+  test.each([{}, { corsOrigins: [] }])(
+    'rejects other origins and hosts with %j',
+    async (options) => {
+      await using harness = await startHarness({ ...options, listenMetrics: listen })
+      expect(await put(harness.address, FOREIGN)).toBe(403)
+      expect(await put(harness.address, REBOUND)).toBe(421)
+      expect(await put(harness.address, { host: 'db.example' })).toBe(200)
+      const metrics = harness.server.metricsAddresses[0]!
+      expect((await http(metrics, '/metrics', { headers: REBOUND })).status).toBe(421)
+    },
+  )
 
   test('blocks origins outside corsOrigins on both the client and metrics ports', async () => {
     await using harness = await startHarness({

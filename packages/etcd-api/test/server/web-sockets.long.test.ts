@@ -177,7 +177,9 @@ describe('the client', () => {
     using program = await from({})
     program.send(creating('w'))
     expect(await program.next()).toMatchObject({ result: { created: true } })
-    await expect(from({ origin: 'https://b.example' })).rejects.toThrow('403')
+    await expect(from({ origin: 'https://b.example', 'accept-language': 'en' })).rejects.toThrow(
+      '403',
+    )
     await expect(from({ host: 'rebound.example' })).rejects.toThrow('421')
   })
 })

@@ -149,8 +149,9 @@ describe('HTTP endpoints', () => {
     expect((await get('//')).status).toBe(404)
   })
 
-  test('CORS preflight requests allow any origin by default', async () => {
-    const answer = await http(harness.address, '/v3/kv/range', { method: 'OPTIONS' })
+  test('CORS preflight requests allow any origin if corsOrigins is *', async () => {
+    await using open = await startHarness({ corsOrigins: ['*'] })
+    const answer = await http(open.address, '/v3/kv/range', { method: 'OPTIONS' })
     expect(answer).toMatchObject({ status: 200, body: '' })
     expect(answer.headers).toMatchObject({
       'access-control-allow-headers': 'accept, content-type, authorization',

@@ -100,7 +100,7 @@ async function run(options: Options, { program, screen, signal }: RunContext): P
     peerPorts,
     flags: [
       `--peer-transport=${peerTransport}`,
-      `--cors=self,${cors}`,
+      `--cors=${cors}`,
       `--browser-hosts=${browserHosts}`,
     ],
   })

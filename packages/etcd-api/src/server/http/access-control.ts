@@ -2,23 +2,19 @@
 import { isIP } from 'node:net'
 import type { HttpRequest, HttpResponse } from '@coracle/grpc-server'
 import { checkArray, checkString } from '@coracle/raft-core/checks'
-import { isBrowserRequest, isWebSocketHandshake } from './browser-request.ts'
+import { isBrowserRequest } from './browser-request.ts'
 
 export interface AccessOptions {
   /**
-   * Allowed CORS origins, such as `https://admin.example`, or `*` for any. Requests from other
-   * origins are rejected with status 403.
-   *
-   * The special value `self` allows WebSocket connections from same-origin pages and from
-   * non-browser clients. Embedded servers always include it. Default: `self` for embedded servers,
-   * `*` for `etcdServer`.
+   * The origins that may call this server besides its own, such as `https://admin.example`, or `*`
+   * for any. Browser requests from other origins are rejected with status 403. Default: none.
    */
   readonly corsOrigins?: readonly string[]
   /**
    * The host names that browsers may use to reach this server over plain HTTP, or `*` for any.
    * `localhost` and IP addresses are always allowed. Other names are rejected with status 421 to
-   * prevent DNS rebinding. Non-browser clients are not affected. Default: none for embedded
-   * servers, `*` for `etcdServer`.
+   * prevent DNS rebinding. Non-browser clients are not affected. Default: none, unless
+   * `corsOrigins` or `hostWhitelist` includes `*`.
    */
   readonly browserHosts?: readonly string[]
   /**
@@ -29,7 +25,6 @@ export interface AccessOptions {
 }
 
 const ANY = '*'
-const SELF = 'self'
 
 const CORS_HEADERS = {
   'Access-Control-Allow-Methods': 'POST, GET, OPTIONS, PUT, DELETE',
@@ -59,18 +54,14 @@ export function checkAccessOptions(options: AccessOptions): void {
   }
 }
 
-/**
- * Applies the defaults for embedded servers. Unlike etcd, they reject cross-origin browser requests
- * by default.
- */
-export function embeddedAccess(options: AccessOptions): AccessOptions {
-  const corsOrigins = [SELF, ...(options.corsOrigins ?? [])]
-  const isOpen = corsOrigins.includes(ANY) || options.hostWhitelist?.includes(ANY) === true
-  return { corsOrigins, browserHosts: options.browserHosts ?? (isOpen ? [ANY] : []) }
+export function resolveBrowserHosts(options: AccessOptions): readonly string[] {
+  const isOpen = [options.corsOrigins, options.hostWhitelist].some((list) => list?.includes(ANY))
+  return options.browserHosts ?? (isOpen ? [ANY] : [])
 }
 
 export function accessControl(options: AccessOptions): AccessControl {
-  const origins = setOrAny(options.corsOrigins)
+  const { corsOrigins = [] } = options
+  const origins = corsOrigins.includes(ANY) ? null : new Set(corsOrigins)
   const checkHost = hostRule(options)
   const checkOrigin = originRule(origins)
   const findRejection: Rule = (request) => checkHost(request) ?? checkOrigin(request)
@@ -103,9 +94,10 @@ export function accessControl(options: AccessOptions): AccessControl {
  * own domain at this server, so that the browser treats requests as same-origin. TLS requests need
  * no check, because the certificate would not match that domain.
  */
-function hostRule({ hostWhitelist, browserHosts, corsOrigins }: AccessOptions): Rule {
+function hostRule(options: AccessOptions): Rule {
+  const { hostWhitelist, corsOrigins } = options
   const whitelist = setOrAny(hostWhitelist)
-  const names = new Set((browserHosts ?? [ANY]).map((name) => hostName(name).toLowerCase()))
+  const names = new Set(resolveBrowserHosts(options).map((name) => hostName(name).toLowerCase()))
   return (request) => {
     if (isEncrypted(request.socket)) return null
     const { origin } = request.headers
@@ -134,11 +126,7 @@ function originRule(origins: ReadonlySet<string> | null): Rule {
   return (request) => {
     const { origin } = request.headers
     if (origins === null || (origin !== undefined && origins.has(origin))) return null
-    const isRejected =
-      isWebSocketHandshake(request) && !origins.has(SELF)
-        ? origin !== undefined
-        : isBrowserRequest(request) && isCrossOrigin(request)
-    if (!isRejected) return null
+    if (!isBrowserRequest(request) || !isCrossOrigin(request)) return null
     return [403, `the origin ${JSON.stringify(origin ?? null)} is not in --cors (corsOrigins)`]
   }
 }

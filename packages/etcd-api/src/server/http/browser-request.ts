@@ -26,7 +26,7 @@ export function isBrowserRequest(request: Pick<HttpRequest, 'method' | 'headers'
  * Detects a WebSocket handshake by its `Sec-WebSocket-Key` header. The `Upgrade` header is
  * unreliable, because some proxies add it to every request.
  */
-export function isWebSocketHandshake({
+function isWebSocketHandshake({
   method,
   headers,
 }: Pick<HttpRequest, 'method' | 'headers'>): boolean {
