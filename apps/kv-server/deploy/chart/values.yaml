@@ -29,7 +29,7 @@ restore:
   args: []
 
 # Starts a new cluster with authentication enabled. Changing the Secret later does not change the password.
-# Pods do not start on the volumes of a cluster that never had authentication.
+# Pods do not start on the volumes of a cluster that has authentication disabled.
 auth:
   rootPasswordSecret: ''
   rootPasswordKey: password

@@ -58,7 +58,7 @@ export async function runFromTemplate(operator: Operator): Promise<void> {
     await manifests.uninstall()
     await manifests.apply(...PASSWORD)
     for (const pod of ['coracle-0', 'coracle-1', 'coracle-2'])
-      await operator.awaitLog('created without the root password', pod)
+      await operator.awaitLog('has authentication disabled', pod)
     await manifests.uninstall()
     await operator.kubectl('delete pvc --all')
     await manifests.apply(...PASSWORD)

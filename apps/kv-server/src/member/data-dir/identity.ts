@@ -67,11 +67,6 @@ export interface Identity {
   readonly removed?: boolean | undefined
   /** Whether {@link recordFence} has set `removed`. */
   readonly isFenced?: boolean | undefined
-  /**
-   * Whether the member first started without a root password, and has not yet been accepted with
-   * one. Older releases do not record this.
-   */
-  readonly lacksRootPassword?: boolean | undefined
 }
 
 /** The configuration that identifies a member. */
@@ -85,7 +80,6 @@ type IdentifiedConfig = Pick<
   | 'origin'
   | 'clusterToken'
   | 'isNewCluster'
-  | 'rootPassword'
 >
 
 const FILE = 'member.json'
@@ -330,11 +324,6 @@ export function recordFence(dataDir: string, isFenced: boolean): Promise<void> {
   return amendIdentity(dataDir, { removed: value, isFenced: value }, localFiles)
 }
 
-/** Records that the member has had both a root password and authentication enabled. */
-export function recordRootPassword(dataDir: string): Promise<void> {
-  return amendIdentity(dataDir, { lacksRootPassword: undefined }, localFiles)
-}
-
 /** Call this before advertising new peer URLs, because the member may never see them commit. */
 export function recordMoving({ dataDir }: ServerConfig, files: Files): Promise<void> {
   return amendIdentity(dataDir, { isMoving: true }, files)
@@ -366,7 +355,6 @@ function toIdentity(config: IdentifiedConfig): Identity {
     origin: config.origin,
     token,
     peerUrls,
-    lacksRootPassword: config.rootPassword === null || undefined,
   } as const
   return isNewCluster ? identity : { ...identity, joined: true }
 }

@@ -58,7 +58,7 @@ export const CLUSTER_FLAGS: FlagsFor<ClusterSettings> = {
   ),
   'strict-root-password': onOff(
     false,
-    'exit if authentication is disabled because the root password is missing, or the cluster was created without it',
+    'exit if authentication is disabled, even if no root password is set',
   ),
   'discovery-srv': text('domain', '', "DNS domain to query for the initial members' SRV records"),
   'discovery-srv-name': text('SUFFIX', '', 'SRV service name suffix: _etcd-server-SUFFIX._tcp'),

@@ -44,7 +44,8 @@ export async function runServer(
     const moving = address === null ? null : recordNewAddress(server, config, platform)
     const greeting = server.ready.then((isReady) => isReady && resources.onReady())
     try {
-      await resources.supervise(() => untilStopped(server, config, platform))
+      const checked = { node: server.node, bootstrapFailure: server.startFailure }
+      await resources.supervise(() => untilStopped(checked, config, platform))
     } finally {
       await server[Symbol.asyncDispose]()
       await Promise.all([moving, greeting])

@@ -32,7 +32,7 @@ interface FirstStartParts {
 
 /** Call this before creating the Raft log, so that the operator only has to correct the setting. */
 export function checkBootstrapPassword(config: ServerConfig): void {
-  if (config.isNewCluster && config.isRootPasswordStrict && config.rootPassword === null)
+  if (config.isNewCluster && config.requiresAuth && config.rootPassword === null)
     throw new OperatorError(
       `no root password is set, which --strict-root-password does not allow for a new cluster: set --${ROOT_PASSWORD_FLAG}, ETCD_ROOT_PASSWORD_FILE or ETCD_ROOT_PASSWORD`,
     )
@@ -44,7 +44,7 @@ export async function applyRootPassword(
   { storage, stored, restored, log }: FirstStartParts,
 ): Promise<string | undefined> {
   const { dataDir, rootPassword } = config
-  if (rootPassword === null && !config.isRootPasswordStrict) return config.origin
+  if (!config.requiresAuth) return config.origin
   const setting = rootPassword === null ? '--strict-root-password' : 'a root password'
   if (restored !== null && !(restored.hasAuth ?? (await snapshotHasAuth(config, storage))))
     throw new DirectoryError(

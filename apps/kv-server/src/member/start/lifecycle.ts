@@ -55,8 +55,8 @@ export async function prepareMember(
 }
 
 /**
- * Resolves when the signal aborts. Rejects if the node fails, is removed, is not allowed to
- * bootstrap, or was restored from a different snapshot than its peers.
+ * Resolves when the signal aborts. Rejects if the node fails, is removed, fails a startup
+ * check, or was restored from a different snapshot than its peers.
  */
 export async function untilStopped(
   { node, bootstrapFailure }: MemberNode<unknown>,

@@ -36,7 +36,7 @@ import { httpPeerClient } from '../peers/peer-client.ts'
 import type { PeerServer } from '../peers/peer-server.ts'
 import { hashClusterToken } from '../peers/protocol.ts'
 import type { Security } from '../tls/security.ts'
-import { checkRootPassword, logRootPassword } from './auth-check.ts'
+import { checkAuthEnabled, findAuthFailure } from './auth-check.ts'
 import { remindOfMigration } from './migration-reminder.ts'
 import { startMemberNode } from './node.ts'
 import {
@@ -94,6 +94,8 @@ export interface Server extends AsyncDisposable {
   readonly ready: Promise<boolean>
   /** Resolves with an error if the bootstrap check fails, otherwise with null. */
   readonly bootstrapFailure: Promise<Error | null>
+  /** Like `bootstrapFailure`, but also covers the checks that follow once the member has caught up. */
+  readonly startFailure: Promise<Error | null>
 }
 
 /**
@@ -129,7 +131,7 @@ export async function startServer(config: ServerConfig, parts: ServerParts): Pro
     },
   })
   try {
-    await checkRootPassword(config, { node, stateMachine, log, signal })
+    await checkAuthEnabled(config, { node, stateMachine, log, signal })
     if (config.initialCorruptCheck)
       await checkInitialCorruption(node, {
         ...toPeerRequestOptions(config, parts.security),
@@ -240,6 +242,7 @@ class Member implements Server {
   readonly node: RaftNode<KvResult>
   readonly ready: Promise<boolean>
   readonly bootstrapFailure: Promise<Error | null>
+  readonly startFailure: Promise<Error | null>
   /**
    * Whether the member has caught up since startup. Becomes true when the member's first proposal
    * is applied, which implies that all earlier entries are applied too.
@@ -252,6 +255,7 @@ class Member implements Server {
   readonly #electionMs: number
   readonly #disposed = new AbortController()
   #disposal: Promise<void> | null = null
+  #authFailure: Error | null = null
 
   constructor(config: ServerConfig, parts: MemberParts) {
     this.node = parts.node
@@ -262,6 +266,9 @@ class Member implements Server {
     this.#electionMs = config.electionMs
     this.bootstrapFailure = parts.bootstrapFailure
     this.ready = this.#publish(config)
+    this.startFailure = parts.bootstrapFailure.then(
+      (error) => error ?? this.ready.then(() => this.#authFailure),
+    )
     remindOfMigration(parts.stateMachine, parts, this.#disposed.signal)
     const requestOptions = (): ReturnType<typeof toPeerRequestOptions> =>
       toPeerRequestOptions(config, parts.security)
@@ -307,9 +314,10 @@ class Member implements Server {
   async #publish(config: ServerConfig): Promise<boolean> {
     const { signal } = this.#disposed
     if (!(await publishAfterBootstrap(this, config, { signal }))) return false
+    this.#authFailure = findAuthFailure(config, this.#stateMachine)
+    if (this.#authFailure !== null) return false
     this.isReady = true
     this.#api.endInitialSync()
-    logRootPassword(config, this.#stateMachine, this.#log)
     this.#logCompaction(config.autoCompaction)
     const addresses = config.listenClients.map(formatEndpoint)
     this.#log.info({ addresses }, 'ready to serve client requests')

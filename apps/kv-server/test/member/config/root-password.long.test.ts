@@ -5,7 +5,7 @@ import { join } from 'node:path'
 import { type EtcdClient, etcdClient } from '@coracle/etcd-client'
 import { eventually } from '@coracle/tooling-test-support'
 import { expect, test } from 'vitest'
-import { readIdentity, recordRootPassword } from '../../../src/member/data-dir/identity.ts'
+import { readIdentity } from '../../../src/member/data-dir/identity.ts'
 import { readRestored, writeRestored } from '../../../src/member/data-dir/restored.ts'
 import { formatPasswordOrigin } from '../../../src/member/peers/origin.ts'
 import {
@@ -26,7 +26,7 @@ function withPassword(password = PASSWORD, ...flags: string[]): StartOptions {
   return { through: ['env', `ETCD_ROOT_PASSWORD=${password}`], flags }
 }
 
-const STRICT = withPassword(PASSWORD, '--strict-root-password')
+const DISABLED = 'has authentication disabled'
 const NO_PASSWORD = { flags: ['--strict-root-password'] }
 
 /** Makes a restored directory look like one from release 0.5. */
@@ -128,7 +128,7 @@ test('with --auto-join, new members wait for an unreachable member, and then joi
   for (const member of added) await expectProtected(member)
 })
 
-test('an existing cluster ignores the password, and a restore applies it', async () => {
+test('a restore applies the password to data without authentication', async () => {
   await using cluster = await createStoppedCluster(1)
   const [member] = cluster.members as [TestMember]
   const { dataDir } = member.plan
@@ -139,12 +139,7 @@ test('an existing cluster ignores the password, and a restore applies it', async
   }
   const save = (client: EtcdClient) => writeFile(snapshot, client.snapshot())
   const flag = `--initial-root-password-file=${file}`
-  await member.restart(withPassword('old'))
-  await using root = asRoot(member, 'old')
-  await root.auth.disable()
-  await member.stop()
-  await member.restart({ flags: [flag] })
-  await logged(member, 'root password is ignored')
+  await member.restart()
   await member.client.put('key', 'value')
   await save(member.client)
 
@@ -175,15 +170,9 @@ test('an existing cluster ignores the password, and a restore applies it', async
   await forgetHasAuth(dataDir)
   await member.restart({ flags: [flag] })
   await expectProtected(member)
-
-  await using lastRoot = asRoot(member)
-  await lastRoot.auth.disable()
-  await member.stop()
-  await member.restart(STRICT)
-  expect((await member.client.get('key'))?.text).toBe('value')
 })
 
-test('--strict-root-password rejects data that never had authentication', async () => {
+test('a member with a password exits whenever authentication is disabled', async () => {
   await using cluster = await createStoppedCluster(1)
   const [member] = cluster.members as [TestMember]
   const endpoint = `--endpoints=${member.address}`
@@ -191,59 +180,35 @@ test('--strict-root-password rejects data that never had authentication', async 
   await member.client.put('key', 'value')
   coracle(endpoint, 'user', 'add', `root:${PASSWORD}`)
   await member.stop()
-  await expect(member.restart(STRICT)).rejects.toThrow('created without the root password')
+  await expect(member.restart(withPassword())).rejects.toThrow(DISABLED)
 
   await member.restart()
   coracle(endpoint, 'auth', 'enable')
   await member.kill()
-  await member.restart(STRICT)
+  await member.restart(withPassword())
   await expectProtected(member)
   coracle(endpoint, `--user=root:${PASSWORD}`, 'auth', 'disable')
   await member.stop()
-  await member.restart(STRICT)
-  const snapshot = join(cluster.directory, 'saved.db')
-  await writeFile(snapshot, member.client.snapshot())
-
-  // The snapshot has a root user, but the restored cluster has never had a password.
-  await wipe(member)
-  coracle('snapshot', 'restore', snapshot, `--data-dir=${member.plan.dataDir}`)
-  await member.restart()
-  await member.stop()
-  await expect(member.restart(STRICT)).rejects.toThrow('created without the root password')
+  await expect(member.restart(withPassword())).rejects.toThrow(DISABLED)
 
   await wipe(member)
-  await member.restart(STRICT)
-  await using root = asRoot(member)
-  await root.auth.disable()
-  await member.stop()
-  await member.restart(STRICT)
-  await member.client.put('key', 'open on purpose')
-})
-
-test('--strict-root-password accepts data of release 0.6 whose authentication was disabled', async () => {
-  await using cluster = await createStoppedCluster(1)
-  const [member] = cluster.members as [TestMember]
-  await member.restart()
-  for (const command of [`user add root:${PASSWORD}`, 'auth enable'])
-    coracle(`--endpoints=${member.address}`, ...command.split(' '))
+  await member.restart(withPassword())
   await using root = asRoot(member)
   await root.auth.disable()
   await member.kill()
-  await expect(member.restart(STRICT)).rejects.toThrow('created without the root password')
-  // Release 0.6 does not record that a member started without a password.
-  await recordRootPassword(member.plan.dataDir)
-  await member.restart(STRICT)
-  await logged(member, 'root password is ignored')
+  await expect(member.restart(withPassword())).rejects.toThrow(DISABLED)
+  await member.restart()
+  await member.client.put('key', 'open on purpose')
 })
 
-test('--strict-root-password checks a joining member, and lets a removed member exit', async () => {
+test('a joining member with a password checks the cluster, and exits if it is removed', async () => {
   await using cluster = await createStoppedCluster(3)
   const [first, , last] = cluster.members as Three
   const endpoint = `--endpoints=${first.address}`
   await Promise.all(cluster.members.map((member) => member.restart()))
   await wipe(last)
-  const joining = withPassword(PASSWORD, '--strict-root-password', '--auto-join')
-  await expect(last.restart(joining)).rejects.toThrow('created without the root password')
+  const joining = withPassword(PASSWORD, '--auto-join')
+  await expect(last.restart(joining)).rejects.toThrow(DISABLED)
 
   const { memberId } = await readIdentity(last.plan.dataDir)
   await eventually(() => coracle(endpoint, 'member', 'remove', memberId))
@@ -257,12 +222,12 @@ test('--strict-root-password checks a joining member, and lets a removed member 
   await expectProtected(last)
 })
 
-test('--strict-root-password rejects a member that began to bootstrap without it', async () => {
+test('a member with a password exits if it began to bootstrap without it', async () => {
   await using cluster = await createStoppedCluster(2)
   const [member] = cluster.members as [TestMember]
   await logged(member.start(), 'started member')
   await member.kill()
-  await expect(member.restart(STRICT)).rejects.toThrow('created without the root password')
+  await expect(member.restart(withPassword())).rejects.toThrow(DISABLED)
 })
 
 test('--strict-root-password without a password does not create an open cluster', async () => {
@@ -276,7 +241,7 @@ test('--strict-root-password without a password does not create an open cluster'
   const snapshot = join(cluster.directory, 'saved.db')
   await writeFile(snapshot, member.client.snapshot())
   await member.stop()
-  await expect(member.restart(NO_PASSWORD)).rejects.toThrow('has authentication disabled')
+  await expect(member.restart(NO_PASSWORD)).rejects.toThrow(DISABLED)
   await wipe(member)
   coracle('snapshot', 'restore', snapshot, `--data-dir=${dataDir}`)
   await expect(member.restart(NO_PASSWORD)).rejects.toThrow('restored without authentication')
@@ -285,7 +250,7 @@ test('--strict-root-password without a password does not create an open cluster'
 test('--strict-root-password without a password accepts a cluster with authentication', async () => {
   await using cluster = await createStoppedCluster(2)
   const [first, second] = cluster.members as Three
-  await Promise.all(cluster.members.map((member) => member.restart(STRICT)))
+  await Promise.all(cluster.members.map((member) => member.restart(withPassword())))
   await first.stop()
   await second.kill()
   // The first member starts without a quorum.
