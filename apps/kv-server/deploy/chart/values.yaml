@@ -29,6 +29,7 @@ restore:
   args: []
 
 # Starts a new cluster with authentication enabled. Changing the Secret later does not change the password.
+# Without tls.peerSecret, a pod needs root's current password to join a cluster that has authentication enabled.
 # Pods do not start on the volumes of a cluster that has authentication disabled.
 auth:
   rootPasswordSecret: ''
@@ -113,7 +114,8 @@ extraVolumeMounts: []
 
 # Restricts connections to the members. Only pods of this cluster can reach the peer port.
 networkPolicy:
-  enabled: false
+  # Policies add up, so disable this one or set the sources below if your own policies already restrict these pods.
+  enabled: true
   # The sources that can reach the client port and the metrics port, in the format of an ingress rule's `from`.
   # Default: all. The backup agent can always reach the client port.
   clientsFrom: []

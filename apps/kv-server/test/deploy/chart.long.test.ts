@@ -333,7 +333,7 @@ test.runIf(isInstalled('helm')).each([
 })
 
 test.runIf(isInstalled('helm'))('the network policy admits only members to the peer port', () => {
-  const settings = [...BACKUP, 'networkPolicy.enabled=true']
+  const settings = BACKUP
   const [members, backup] = ['StatefulSet', 'Deployment'].map((kind) => ({
     podSelector: renderKind(kind, ...settings).spec.selector,
   }))
@@ -343,7 +343,7 @@ test.runIf(isInstalled('helm'))('the network policy admits only members to the p
     { ports: [{ port: 2379 }], from: [backup, { ipBlock: { cidr: '10.0.0.0/8' } }] },
     { ports: [{ port: 2381 }] },
   ])
-  expect(render()).not.toContain('NetworkPolicy')
+  expect(render(['networkPolicy.enabled=false'])).not.toContain('NetworkPolicy')
 })
 
 test.runIf(isInstalled('helm'))('an image that ignores the root password cannot bootstrap', () => {

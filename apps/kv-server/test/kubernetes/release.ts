@@ -115,8 +115,10 @@ export class Release implements AsyncDisposable {
     return (await promisify(execFile)(process.execPath, command, { env })).stdout
   }
 
-  async enableAuthentication(): Promise<void> {
-    await this.coracle('user', 'add', 'root', '--no-password')
+  async enableAuthentication(by: Credentials = 'certificate'): Promise<void> {
+    const user =
+      by === 'password' ? ['root', `--new-user-password=${PASSWORD}`] : ['root', '--no-password']
+    await this.coracle('user', 'add', ...user)
     await this.coracle('user', 'grant-role', 'root', 'root')
     await this.coracle('auth', 'enable')
   }

@@ -99,7 +99,6 @@ export const SCENARIOS: Readonly<Record<string, Scenario>> = {
     const { release } = operator
     await release.connect('none')
     await operator.step('install without TLS', 3, () => release.install('replicas=3'))
-    await assert.rejects(release.upgrade('auth.rootPasswordSecret=password'), /only to a new/)
     await operator.stepUnderLoad('write data', 3, () => release.awaitWrites())
     await release.connect('certificate')
     await operator.step('enable client TLS', 3, () => release.upgrade('tls.clientSecret=member'))
@@ -112,6 +111,23 @@ export const SCENARIOS: Readonly<Record<string, Scenario>> = {
       await release.upgrade('updateStrategy=RollingUpdate')
     })
     assert.doesNotMatch(await release.coracle('member', 'list'), /http:/)
+  },
+
+  async 'enable-auth'(operator, previousChart) {
+    const { api, release } = operator
+    const loseVolume = () => operator.kubectl('delete pvc/data-coracle-0 pod/coracle-0')
+    await release.connect('none')
+    await operator.step('install the previous release without a password', 3, () =>
+      release.install('image.tag=previous', previousChart),
+    )
+    await release.enableAuthentication('password')
+    await release.connect('password')
+    await operator.stepUnderLoad('upgrade, and add the password', 3, () =>
+      release.upgrade('image.tag=next,auth.rootPasswordSecret=password,auth.rootPasswordKey=root'),
+    )
+    await operator.stepUnderLoad('lose a volume', 3, loseVolume)
+    await operator.stepUnderLoad('roll back', 3, () => api.run('helm', 'rollback', 'coracle'))
+    await operator.stepUnderLoad('lose a volume after the rollback', 3, loseVolume)
   },
 
   dependency: runAsDependency,

@@ -17,8 +17,8 @@
 {{- end }}
 
 {{/*
-Settings for a new cluster must not appear to succeed on an existing one. A pod that has started without them ignores
-them too, even if it was never ready, so after a failed install they can only be corrected.
+A snapshot must not appear to be restored into an existing cluster. A pod that has started without it ignores it too,
+even if it was never ready, so after a failed install the setting can only be corrected.
 */}}
 {{- define "coracle.checkInitialSettings" -}}
 {{- $live := lookup "apps/v1" "StatefulSet" .Release.Namespace (include "coracle.name" .) }}
@@ -28,9 +28,6 @@ them too, even if it was never ready, so after a failed install they can only be
 {{- $isCorrection := and $snapshot (not (include "coracle.exists" .)) }}
 {{- if not (or $isCorrection (has (include "coracle.snapshot" .) (list "" $snapshot))) }}
 {{- fail "initialSnapshot applies only to a new cluster. Nothing was changed. Clear initialSnapshot.claim, or see \"Backup and restore\" in the Kubernetes guide to replace the data. If the cluster never formed, uninstall it and delete its volume claims" }}
-{{- end }}
-{{- if and (include "coracle.rootPasswordSecret" .) (not (get $recorded "coracle/root-password")) }}
-{{- fail "auth.rootPasswordSecret applies only to a new cluster. Nothing was changed. Clear it, and run `coracle user add root` and `coracle auth enable`. If the cluster never formed, uninstall it and delete its volume claims" }}
 {{- end }}
 {{- else if and (include "coracle.snapshot" .) (include "coracle.exists" .) (eq .Values.initialClusterState "new") (not (or .Values.stopped (include "coracle.survivor" .))) }}
 {{- /* The pods cannot make this check, because they do not mount the snapshot if the cluster exists. */}}

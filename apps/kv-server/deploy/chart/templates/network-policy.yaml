@@ -1,4 +1,5 @@
-{{- if (.Values.networkPolicy | default dict).enabled }}
+{{- $policy := .Values.networkPolicy | default dict }}
+{{- if ne (toString $policy.enabled) "false" }}
 apiVersion: networking.k8s.io/v1
 kind: NetworkPolicy
 metadata:
@@ -14,14 +15,14 @@ spec:
         - podSelector:
             matchLabels: {{- include "coracle.selector" . | nindent 14 }}
     - ports: [{ port: 2379 }]
-      {{- with .Values.networkPolicy.clientsFrom }}
+      {{- with $policy.clientsFrom }}
       from:
         - podSelector:
             matchLabels: {{- include "coracle.backupSelector" $ | nindent 14 }}
         {{- toYaml . | nindent 8 }}
       {{- end }}
     - ports: [{ port: 2381 }]
-      {{- with .Values.networkPolicy.metricsFrom }}
+      {{- with $policy.metricsFrom }}
       from: {{- toYaml . | nindent 8 }}
       {{- end }}
 {{- end }}

@@ -21,6 +21,7 @@ metadata:
     {{- with include "coracle.snapshot" . }}
     coracle/snapshot: {{ . | quote }}
     {{- end }}
+    {{- /* A downgrade to the chart of 1.0 requires it. */}}
     {{- with include "coracle.rootPasswordSecret" . }}
     coracle/root-password: {{ . | quote }}
     {{- end }}

@@ -1,6 +1,6 @@
 /**
- * Access control for the peer endpoint from which `coracle repair` downloads a snapshot. It applies
- * only if authentication is enabled.
+ * Access control for the peer requests of `coracle repair` and `--auto-join`. It applies only if
+ * authentication is enabled.
  */
 import type { IncomingMessage } from 'node:http'
 import type { Socket } from 'node:net'
@@ -16,7 +16,7 @@ const WARNING_INTERVAL_MS = 500
 export type AccessDecision = 'allowed' | 'denied' | 'unconfirmed' | 'busy'
 
 /**
- * Authorizes snapshot downloads. The caller needs a peer certificate or the password of a user with
+ * Authorizes copying the data. The caller needs a peer certificate or the password of a user with
  * the root role. The password is verified locally, because the Authenticate RPC needs a quorum and
  * a cluster under repair may not have one. `auth` is null if the member's own users may be outdated.
  */

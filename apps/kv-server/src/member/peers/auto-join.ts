@@ -1,21 +1,30 @@
 /**
  * Implements `--auto-join`, which lets a member with an empty data directory add itself to an
  * existing cluster. The member removes any old member with the same peer URLs, and then adds itself
- * as a learner that is promoted automatically. Both requests go to the leader's peer port.
+ * as a learner that is promoted automatically. Both requests go to the leader's peer port, which checks
+ * the member's certificate or root's password if authentication is enabled.
  */
 import { memberIdOf, nodeIdOf } from '@coracle/etcd-api'
 import { codecsOf, fromBigInt, type Init, type RequestOf, toUnsigned } from '@coracle/etcd-protocol'
 import { memberNotFound, notLeader } from '@coracle/etcd-protocol/errors'
 import type { Methods } from '@coracle/etcd-protocol/wire'
+import { ROOT } from '@coracle/kv-state-machine'
 import { sleep } from '@coracle/raft-core/internal'
 import { explain } from '../../base/log/explain.ts'
+import { OperatorError } from '../../base/operator-error.ts'
 import type { ServerConfig } from '../config/config.ts'
 import { joinPeerUrls } from './addresses.ts'
 import { JoinError } from './bootstrap-rules.ts'
 import { haveSameUrls, type JoinContext, RETRY_MS, toJoinedConfig } from './joining.ts'
 import type { PeerClient } from './peer-client.ts'
 import { IMPATIENT, PATIENT, type PeerView, PeerViews } from './peer-views.ts'
-import { type ClusterView, hashClusterToken, hasStarted, isEstablished } from './protocol.ts'
+import {
+  type ClusterView,
+  hashClusterToken,
+  hasStarted,
+  isEstablished,
+  JOIN_DENIED,
+} from './protocol.ts'
 
 const REQUEST_TIMEOUT_MS = 10_000
 
@@ -35,7 +44,7 @@ export async function autoJoin(config: ServerConfig, context: JoinContext): Prom
       checkOneCluster(config, peers, views)
       return await register(config, peers, context)
     } catch (error) {
-      if (error instanceof JoinError) throw error
+      if (error instanceof JoinError || error instanceof OperatorError) throw error
       const reason = explain(error)
       const state = [reason, ...views.failures].join()
       if (state !== reported)
@@ -70,9 +79,13 @@ async function register(
     return toJoinedConfig(config, view, listed[0].id)
   const others = members.filter((each) => !listed.includes(each))
   const cluster = { ...view, members: [...new Map(others.map((each) => [each.id, each])).values()] }
+  const password = await config.rootPassword?.()
+  const credentials = password ? { user: ROOT, password } : { user: '', password: '' }
+  const forward: PeerClient['forward'] = (call, options) =>
+    peerClient.forward(call, { ...options, credentials })
   for (const id of new Set(listed.map((each) => each.id))) {
     const ID = fromBigInt(memberIdOf(id))
-    await callLeader('etcdserverpb.Cluster/MemberRemove', { ID }, cluster, peerClient).then(
+    await callLeader('etcdserverpb.Cluster/MemberRemove', { ID }, cluster, forward).then(
       () => log.warn({ 'member-id': id }, 'removed the previous member with these peer URLs'),
       (error: unknown) => {
         if (!(error instanceof Error && error.message === memberNotFound.message)) throw error
@@ -84,7 +97,7 @@ async function register(
     'coracle.Cluster/MemberAddWithPromotion',
     request,
     cluster,
-    peerClient,
+    forward,
   )
   if (!added.member) throw new Error("the leader's response does not include the new member")
   const id = nodeIdOf(toUnsigned(added.member.ID))
@@ -135,7 +148,7 @@ async function callLeader<Path extends keyof Methods>(
   path: Path,
   request: Init<RequestOf<Path>>,
   { clusterId, members }: ClusterView,
-  peerClient: PeerClient,
+  forward: PeerClient['forward'],
 ): Promise<Methods[Path]['response']> {
   const { requests, responses } = codecsOf(path)
   const call = { path: `/${path}`, request: requests.encode(request) }
@@ -143,14 +156,16 @@ async function callLeader<Path extends keyof Methods>(
   let cause: unknown
   for (const { id, peerUrls } of members) {
     const leader = { id, address: joinPeerUrls(peerUrls) }
-    const answer = await peerClient
-      .forward({ ...call, leader }, options)
-      .catch((error: unknown) => {
-        cause = error
-        return null
-      })
+    const answer = await forward({ ...call, leader }, options).catch((error: unknown) => {
+      cause = error
+      return null
+    })
     if (answer === null) continue
     if ('response' in answer) return responses.decode(answer.response)
+    if (answer.message === JOIN_DENIED.message)
+      throw new JoinError(
+        `cannot join: ${answer.message}. Set root's current password with --initial-root-password-file or ETCD_ROOT_PASSWORD (in the Helm chart, auth.rootPasswordSecret), or use --peer-client-cert-auth`,
+      )
     if (answer.message !== notLeader.message) throw new Error(answer.message)
   }
   throw new Error('no leader responds', cause === undefined ? {} : { cause })

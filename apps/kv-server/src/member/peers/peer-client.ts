@@ -51,6 +51,7 @@ export interface PeerRequestOptions {
   readonly connectTimeoutMs?: number
   /** Limits the TCP handshake alone. Default: no separate limit. */
   readonly handshakeTimeoutMs?: number
+  readonly credentials?: Credentials | undefined
   /** TLS options for HTTPS URLs, or null if TLS is not configured. */
   readonly tls: ConnectionOptions | null
 }
@@ -82,7 +83,6 @@ interface PeerRequest extends Omit<PeerRequestOptions, 'clusterId'> {
   readonly base: string
   readonly path: string
   readonly clusterId?: string
-  readonly credentials?: Credentials | undefined
   readonly body?: Uint8Array
 }
 
@@ -185,7 +185,7 @@ export async function fetchPeerHash(
 export async function downloadState(
   base: string,
   body: Uint8Array,
-  options: PeerRequestOptions & Pick<PeerRequest, 'credentials'>,
+  options: PeerRequestOptions,
 ): Promise<StoredSnapshot> {
   const peerRequest = { method: 'POST', base, path: STATE_PATH, body, ...options } as const
   const response = await send(peerRequest, { timeout: IDLE_TIMEOUT_MS })

@@ -60,6 +60,12 @@ export interface Credentials {
   readonly password: string
 }
 
+/** The response to a joining member whose credentials are missing or wrong. */
+export const JOIN_DENIED = {
+  code: 16,
+  message: "authentication is enabled, so joining needs a peer certificate or root's password",
+} as const
+
 /** Formats a Basic `Authorization` header (RFC 7617). */
 export function formatCredentials({ user, password }: Credentials): string {
   return `Basic ${Buffer.from(`${user}:${password}`).toString('base64')}`

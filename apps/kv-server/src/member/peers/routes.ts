@@ -8,11 +8,11 @@ import {
   hasUnappliedAuthChange,
   isBrowserRequest,
 } from '@coracle/etcd-api'
-import { requestTooLarge } from '@coracle/etcd-protocol/errors'
+import { notLeader, requestTooLarge } from '@coracle/etcd-protocol/errors'
 import type { KvOnDisk, KvStateMachine } from '@coracle/kv-state-machine'
 import { type RaftNode, systemEnvironment } from '@coracle/raft-core'
 import { readBody } from '../../base/read-body.ts'
-import { stateGuard } from './access.ts'
+import { type AccessDecision, stateGuard } from './access.ts'
 import { splitPeerUrls } from './addresses.ts'
 import { INITIAL_INDEX } from './bootstrap-gate.ts'
 import {
@@ -20,6 +20,7 @@ import {
   type ClusterView,
   FORWARD_PATH,
   HASH_PATH,
+  JOIN_DENIED,
   MEMBERS_PATH,
   type RemoteHash,
   STATE_PATH,
@@ -88,11 +89,15 @@ export function peerRoutes(context: PeerRouteContext): PeerRoutes {
     }
   }
 
-  /** Sends an error response if the caller may not download the state. */
-  const admit = async (request: IncomingMessage, response: ServerResponse): Promise<boolean> => {
+  const authorize = async (request: IncomingMessage): Promise<AccessDecision> => {
     const { node, stateMachine } = context
     const isCurrent = !(await hasUnappliedAuthChange(node, stateMachine))
-    const decision = await guard(request, isCurrent ? stateMachine.auth : null)
+    return await guard(request, isCurrent ? stateMachine.auth : null)
+  }
+
+  /** Sends an error response if the caller may not download the state. */
+  const admit = async (request: IncomingMessage, response: ServerResponse): Promise<boolean> => {
+    const decision = await authorize(request)
     if (decision !== 'allowed')
       sendError(response, ACCESS_ERRORS[decision].status, ACCESS_ERRORS[decision].text)
     return decision === 'allowed'
@@ -119,8 +124,21 @@ export function peerRoutes(context: PeerRouteContext): PeerRoutes {
     if (!hasChanged || (await admit(request, response))) await sendState(response, snapshot)
   }
 
+  /** Only the leader decides, because a follower's users may be outdated. The caller retries `notLeader`. */
+  const findJoinRejection = async (request: IncomingMessage): Promise<object | null> => {
+    const decision = context.node.status().role === 'leader' && (await authorize(request))
+    if (decision === 'allowed') return null
+    return decision === 'denied'
+      ? JOIN_DENIED
+      : { code: notLeader.code, message: notLeader.message }
+  }
+
   const serveForwarded: PeerRoutes = async (request, response) => {
-    const { url = '' } = request
+    const { url = '', headers } = request
+    // A joining member always sends this header. A member that forwards a request has authorized it.
+    const rejection = headers.authorization === undefined ? null : await findJoinRejection(request)
+    if (rejection !== null)
+      return sendJson(response.setHeader('connection', 'close'), rejection, 422)
     const body = await readBody(request, MAX_BODY_BYTES)
     if (body === null) response.setHeader('connection', 'close')
     // Reject an oversized request with a gRPC error, because the sender treats an HTTP error as an

@@ -94,7 +94,7 @@ test('a cluster requires the password before its first election, and on members 
     await wipe(odd)
   }
   // The leader cannot reach this listen URL, so the member joins but receives no data.
-  odd.start(withPassword('other', '--auto-join', '--listen-peer-urls=http://127.0.0.1:0'))
+  odd.start(withPassword(PASSWORD, '--auto-join', '--listen-peer-urls=http://127.0.0.1:0'))
   await logged(odd, 'started member')
   await expect(odd.client.status({ timeoutMs: 500 })).rejects.toThrow('deadline exceeded')
   await odd.kill()
@@ -111,6 +111,26 @@ test('a cluster requires the password before its first election, and on members 
   for (const file of await readdir(second.plan.dataDir, { recursive: true, withFileTypes: true }))
     if (file.isFile())
       expect((await readFile(join(file.parentPath, file.name))).includes(PASSWORD)).toBe(false)
+})
+
+test("--auto-join needs root's current password, and changes nothing without it", async () => {
+  await using cluster = await createStoppedCluster(3)
+  const [first, , last] = cluster.members as Three
+  await Promise.all(cluster.members.map((member) => member.restart(withPassword('old'))))
+  const endpoint = `--endpoints=${first.address}`
+  coracle(endpoint, '--user=root:old', 'put', 'key', 'value')
+  await using old = asRoot(first, 'old')
+  await old.users.changePassword({ name: 'root', password: PASSWORD })
+  await using root = asRoot(first)
+  const members = await root.members.list()
+  await wipe(last)
+  for (const options of [{ flags: ['--auto-join'] }, withPassword('old', '--auto-join')])
+    await expect(last.restart(options)).rejects.toThrow(
+      "needs a peer certificate or root's password",
+    )
+  expect(await root.members.list()).toEqual(members)
+  await last.restart(withPassword(PASSWORD, '--auto-join'))
+  await expectProtected(last)
 })
 
 test('with --auto-join, new members wait for an unreachable member, and then join it', async () => {
