@@ -15,11 +15,10 @@ RUN ln -sf /usr/local/lib/coracle/dist/main.js /usr/local/bin/coracle && \
     for name in etcd etcdctl etcdutl; do ln -sf coracle /usr/local/bin/$name; done && \
     install -d -o node -g node -m 700 /var/lib/etcd /usr/local/lib/coracle/compile-cache
 
-# Flags override these defaults. Clients connect from outside the container, so localhost is not enough.
+# Flags override these defaults. The server listens only on localhost, unless ETCD_LISTEN_CLIENT_URLS is set.
 ENV NODE_ENV=production \
     NODE_OPTIONS=--max-semi-space-size=8 \
     ETCD_DATA_DIR=/var/lib/etcd \
-    ETCD_LISTEN_CLIENT_URLS=http://0.0.0.0:2379 \
     ETCD_ADVERTISE_CLIENT_URLS=http://localhost:2379 \
     ETCD_LISTEN_METRICS_URLS=http://127.0.0.1:2381
 # The `node` user. Kubernetes can enforce runAsNonRoot only for a numeric ID.

@@ -18,6 +18,7 @@ x-member: &member
     start_period: 1m
 
 x-cluster: &cluster
+  ETCD_LISTEN_CLIENT_URLS: http://0.0.0.0:2379
   ETCD_LISTEN_PEER_URLS: http://0.0.0.0:2380
   ETCD_INITIAL_CLUSTER: etcd1=http://etcd1:2380,etcd2=http://etcd2:2380,etcd3=http://etcd3:2380
   # A member whose volume was deleted replaces itself.
