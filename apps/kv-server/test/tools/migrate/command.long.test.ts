@@ -119,6 +119,23 @@ test('--finish fails until the source cluster is stopped', async () => {
   await clone.client.put('without --follow', 'a copy accepts writes')
 })
 
+test.each(['Coracle', ...(isInstalled('etcd') ? ['etcd'] : [])])(
+  'the cutover stops if %s enabled authentication after the snapshot',
+  async (product) => {
+    await using old = await (product === 'etcd' ? etcd() : coracle())
+    await old.client.users.add({ name: 'root', password: 'secret' })
+    await old.client.users.grantRole({ user: 'root', role: 'root' })
+    await using next = await coracle(old, '--follow')
+    await old.client.auth.enable()
+    const flags = [`--from=${old.address}`, `--to=${next.address}`, '--switch']
+    await expect(migrate(...flags)).rejects.toThrow('but not at the new one')
+    await old.client.put('key', 'value')
+    await next.client.auth.enable()
+    await migrate(...flags)
+    expect((await next.client.get('key'))?.text).toBe('value')
+  },
+)
+
 test('removes the new data directory if copying the cluster fails', async () => {
   const [port] = await freePorts(1)
   await expect(

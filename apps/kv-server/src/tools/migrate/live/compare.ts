@@ -1,9 +1,9 @@
 /** Compares two clusters without blocking writes. */
 import { inspect } from 'node:util'
-import { ANY_KEY, fetchRevision, fetchUsers } from '@coracle/backup/follow'
-import { ClientError } from '@coracle/etcd-client'
+import { ANY_KEY, fetchRevision, fetchUsers, nullIf } from '@coracle/backup/follow'
+import { ClientError, Code } from '@coracle/etcd-client'
 import { toBigInt } from '@coracle/etcd-protocol'
-import { compacted } from '@coracle/etcd-protocol/errors'
+import { authNotEnabled, compacted } from '@coracle/etcd-protocol/errors'
 import type { KeyValue } from '@coracle/etcd-protocol/wire'
 import { MigrationError, START_AGAIN } from '../operator/error.ts'
 import { type Cluster, keyAfter } from './cluster.ts'
@@ -15,7 +15,7 @@ interface Sides {
 
 /**
  * Compares the users and roles of both clusters. Rejects with a {@link MigrationError} that lists
- * any differences.
+ * any differences, or if only the source has authentication enabled.
  */
 export async function compareUsers({ source, target }: Sides): Promise<void> {
   const [old, copied] = await Promise.all([fetchUsers(source), fetchUsers(target)])
@@ -25,6 +25,25 @@ export async function compareUsers({ source, target }: Sides): Promise<void> {
     throw new MigrationError(
       `users and roles differ: ${changed.join(', ')}. Make the same changes at the new cluster`,
     )
+  if ((await hasAuth(source)) && !(await hasAuth(target)))
+    throw new MigrationError(
+      'authentication is enabled at the old cluster, but not at the new one. Run `auth enable` at the new cluster',
+    )
+}
+
+async function hasAuth({ client: { raw } }: Cluster): Promise<boolean> {
+  const status = await raw
+    .call('etcdserverpb.Auth/AuthStatus', {})
+    .catch(nullIf(Code.UNIMPLEMENTED))
+  if (status !== null) return status.enabled
+  // etcd 3.4 lacks that call, and reveals the setting only by its reason for rejecting a login.
+  try {
+    await raw.call('etcdserverpb.Auth/Authenticate', {})
+  } catch (error) {
+    if (error instanceof ClientError && error.message === authNotEnabled.message) return false
+    nullIf(Code.INVALID_ARGUMENT)(error)
+  }
+  return true
 }
 
 /**
