@@ -23,8 +23,9 @@ export function findCallerMismatch(
   { cluster, id }: Identity,
 ): string | null {
   if (caller.cluster !== cluster)
-    return `${WRONG_CLUSTER}node ${caller.id} belongs to ${caller.cluster}, but node ${id} to ${cluster}`
-  if (caller.to !== id) return `${WRONG_NODE}the peer wants to reach ${caller.to}, this is ${id}`
+    return `${WRONG_CLUSTER}node ${escape(caller.id)} belongs to ${escape(caller.cluster)}, but node ${id} to ${cluster}`
+  if (caller.to !== id)
+    return `${WRONG_NODE}the peer wants to reach ${escape(caller.to)}, this is ${id}`
   if (caller.id !== id) return null
   if (caller.isSelf) return 'the transport has called itself'
   return `duplicate node id: the peer claims to be ${id}${DUPLICATE}`
@@ -37,9 +38,15 @@ export function findCallerMismatch(
  */
 export function findPeerMismatch(peer: Identity, expected: Identity): string | null {
   if (peer.cluster !== expected.cluster)
-    return `${WRONG_CLUSTER}the peer belongs to ${peer.cluster}, not to ${expected.cluster}`
-  if (peer.id !== expected.id) return `${WRONG_NODE}the peer is ${peer.id}, not ${expected.id}`
+    return `${WRONG_CLUSTER}the peer belongs to ${escape(peer.cluster)}, not to ${expected.cluster}`
+  if (peer.id !== expected.id)
+    return `${WRONG_NODE}the peer is ${escape(peer.id)}, not ${expected.id}`
   return null
+}
+
+/** A peer chooses its own names, which must not be able to forge a log line. */
+function escape(name: string): string {
+  return name.replaceAll(/\p{Cc}/gu, encodeURIComponent)
 }
 
 /** Classifies the message of a failed handshake, which a transport may have prefixed. */

@@ -35,3 +35,15 @@ test.each([
 test('matching identities are accepted', () => {
   expect([findCallerMismatch(caller, own), findPeerMismatch(own, own)]).toEqual([null, null])
 })
+
+test("a mismatch escapes the control characters in a peer's names", () => {
+  const own = { cluster: 'shop', id: 'a' }
+  const odd = 'x\n\x1b'
+  const messages = [
+    findCallerMismatch({ cluster: odd, id: odd, to: 'a', isSelf: false }, own),
+    findCallerMismatch({ cluster: 'shop', id: 'b', to: odd, isSelf: false }, own),
+    findPeerMismatch({ ...own, cluster: odd }, own),
+    findPeerMismatch({ ...own, id: odd }, own),
+  ]
+  for (const message of messages) expect(message).toMatch(/^\P{Cc}*x%0A%1B\P{Cc}*$/u)
+})

@@ -1,4 +1,5 @@
 /** The member's logger. Writes JSON lines with etcd's field names, or human-readable text. */
+import { hexEscaped } from '@coracle/etcd-protocol'
 import { fstatSync, openSync } from 'node:fs'
 import { setTimeout } from 'node:timers/promises'
 import { isatty } from 'node:tty'
@@ -160,5 +161,18 @@ function parseLine(line: string): Readonly<Record<'ts' | 'level' | 'msg' | 'fiel
   const fields = Object.entries(rest).map(
     ([key, value]) => ` ${key}=${typeof value === 'string' ? value : JSON.stringify(value)}`,
   )
-  return { ts: String(ts), level: String(level), msg: String(msg), fields: fields.join('') }
+  // Only the final error has several lines.
+  const lines = level === 'fatal' ? String(msg).split('\n') : [String(msg)]
+  const message = lines.map(escapeControls).join('\n')
+  return {
+    ts: String(ts),
+    level: String(level),
+    msg: message,
+    fields: escapeControls(fields.join('')),
+  }
+}
+
+/** Text from clients and peers must not be able to forge a line or control a terminal. */
+function escapeControls(text: string): string {
+  return text.replaceAll(/\p{Cc}/gu, (character) => hexEscaped(character))
 }
