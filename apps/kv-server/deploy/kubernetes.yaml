@@ -1,5 +1,32 @@
 # Rendered by helm from the chart in this directory, whose files have the SHA-256
-# 8cabf9f254a8ef1757e38d3ba4e03bbb885e7135b61f1648c6f4936d3a749679
+# fc06aa8d8c1e04c8604a8f24b240f93a68aa80731fc18704057c9182027e471c
+---
+# Source: coracle/templates/network-policy.yaml
+apiVersion: networking.k8s.io/v1
+kind: NetworkPolicy
+metadata:
+  name: coracle
+  labels:
+    app.kubernetes.io/name: coracle
+    app.kubernetes.io/instance: coracle
+    app.kubernetes.io/version: "1.0.0"
+    app.kubernetes.io/managed-by: Helm
+spec:
+  podSelector:
+    matchLabels:
+      app.kubernetes.io/name: coracle
+      app.kubernetes.io/instance: coracle
+  policyTypes: [Ingress]
+  ingress:
+    - ports: [{ port: 2379 }, { port: 2380 }]
+      from:
+        - podSelector:
+            matchLabels:
+              app.kubernetes.io/name: coracle
+              app.kubernetes.io/instance: coracle
+    - ports: [{ port: 2379 }]
+    - ports: [{ port: 2381 }]
+
 ---
 # Source: coracle/templates/disruption-budget.yaml
 # Node drains may evict only one member at a time.

@@ -67,7 +67,14 @@ describe.each(ofMembers.releases())('data written by %s', (release) => {
     const wanted = /^--(name|data-dir|initial-cluster|initial-advertise-peer-urls)=/
     const flags = flagsOf(plan, plan.members[0]!).filter((flag) => wanted.test(flag))
     const backup = join(directory, 'backup.db')
-    const args = [builtProgram('main'), 'snapshot', 'restore', backup, ...flags]
+    const args = [
+      builtProgram('main'),
+      'snapshot',
+      'restore',
+      backup,
+      '--bump-revision=0',
+      ...flags,
+    ]
     expect(spawnSync(process.execPath, args, { encoding: 'utf8' })).toMatchObject({ status: 0 })
     await using member = await start(plan)
     expect(await inventory(member.address)).toEqual(written)

@@ -41,8 +41,8 @@ initialSnapshot:
   claim: ''
   # The file in that volume. It must be readable by the pods' user.
   path: snapshot.db
-  # Added to the revision, so that clients with caches reload. Use 1000000000 if the snapshot is outdated.
-  bumpRevision: 0
+  # Added to the revision, so that clients with caches reload. Default: 1000000000, or 0 for a snapshot from etcd.
+  bumpRevision: null
 
 # Shared with a parent chart.
 global:

@@ -228,6 +228,8 @@ test.runIf(isInstalled('helm'))("`env` replaces the chart's variables and keeps 
 test.runIf(isInstalled('helm'))('only a new cluster with auto-join mounts the snapshot', () => {
   const snapshot = 'initialSnapshot.claim=old'
   expect(render([snapshot])).toContain('--snapshot=/snapshot/snapshot.db')
+  expect(render([snapshot])).not.toContain('--bump-revision')
+  expect(render([snapshot, 'initialSnapshot.bumpRevision=0'])).toContain('--bump-revision=0')
   expect(render([snapshot, 'initialClusterState=existing'])).not.toContain('claimName')
   expect(() => render([snapshot, 'autoJoin=false'])).toThrow('requires autoJoin')
 })
@@ -368,12 +370,13 @@ async function renderAfterFailedInstall(installed: string, changed: string): Pro
     '/version': { major: '1', minor: '34', gitVersion: 'v1.34.0' },
     '/api': { versions: ['v1'] },
     '/apis': {
-      groups: ['apps', 'policy'].map((name) => ({
+      groups: ['apps', 'policy', 'networking.k8s.io'].map((name) => ({
         name,
         versions: [{ groupVersion: `${name}/v1`, version: 'v1' }],
       })),
     },
     '/apis/policy/v1': group('policy/v1', 'PodDisruptionBudget'),
+    '/apis/networking.k8s.io/v1': group('networking.k8s.io/v1', 'NetworkPolicy'),
     '/api/v1': group('v1', 'ConfigMap', 'PersistentVolumeClaim', 'Pod', 'Service'),
     '/apis/apps/v1': group('apps/v1', 'StatefulSet'),
     '/apis/apps/v1/namespaces/default/statefulsets/coracle': renderKind('StatefulSet', installed),
@@ -399,13 +402,22 @@ async function renderAfterFailedInstall(installed: string, changed: string): Pro
   }
 }
 
-test.runIf(isInstalled('helm')).each(['auth.rootPasswordSecret', 'initialSnapshot.claim'])(
-  'after a failed install, %s can be corrected but not added',
-  async (name) => {
-    await expect(renderAfterFailedInstall('replicas=3', `${name}=right`)).rejects.toThrow(
+test.runIf(isInstalled('helm'))(
+  'after a failed install, a snapshot can be corrected but not added',
+  async () => {
+    const [wrong, right] = ['initialSnapshot.claim=wrong', 'initialSnapshot.claim=right']
+    await expect(renderAfterFailedInstall('replicas=3', right)).rejects.toThrow(
       'only to a new cluster',
     )
-    expect(await renderAfterFailedInstall(`${name}=wrong`, `${name}=right`)).toContain('right')
+    expect(await renderAfterFailedInstall(wrong, right)).toContain('right')
+  },
+)
+
+test.runIf(isInstalled('helm'))(
+  'an upgrade can add the password that joining pods need',
+  async () => {
+    const manifests = await renderAfterFailedInstall('replicas=3', 'auth.rootPasswordSecret=root')
+    expect(manifests).toContain('ETCD_INITIAL_ROOT_PASSWORD_FILE')
   },
 )
 

@@ -15,7 +15,9 @@ spec:
       args:
         - prepare
         - {{ printf "--snapshot=/snapshot/%s" (.Values.initialSnapshot.path | default "snapshot.db") | quote }}
+        {{- if not (kindIs "invalid" .Values.initialSnapshot.bumpRevision) }}
         - --bump-revision={{ int64 .Values.initialSnapshot.bumpRevision }}
+        {{- end }}
       {{- include "coracle.member" (list . "") | nindent 6 }}
         - { name: snapshot, mountPath: /snapshot, readOnly: true }
   {{- else if include "coracle.survivor" . }}

@@ -1,5 +1,4 @@
 /** Runs a member until it is stopped, is removed from the cluster, or fails. */
-import { recoverCluster } from '@coracle/raft-core'
 import { explain } from '../../base/log/explain.ts'
 import type { Log } from '../../base/log/log.ts'
 import { openAuditLog } from '../audit/audit-lines.ts'
@@ -7,7 +6,7 @@ import type { ServerConfig } from '../config/config.ts'
 import { formatEndpoint } from '../config/urls.ts'
 import { loggedDiskSpace } from '../data-dir/disk-space.ts'
 import { localFiles } from '../data-dir/files.ts'
-import { claimDirectory, DirectoryError, recordFence, RemovedError } from '../data-dir/identity.ts'
+import { claimDirectory, RemovedError } from '../data-dir/identity.ts'
 import { logWarnings } from '../log-warnings.ts'
 import { systemDns } from '../discovery/dns.ts'
 import { connectionLimits, limitConnections } from '../listen/connection-limits.ts'
@@ -16,17 +15,16 @@ import { openTransport } from '../listen/peers.ts'
 import { howToChangePort } from '../listen/port-advice.ts'
 import { clearSockets } from '../listen/unix-sockets.ts'
 import { warnOfOpenPort } from '../peers/access.ts'
-import { joinPeerUrls } from '../peers/addresses.ts'
 import { RejoinError } from '../peers/bootstrap-gate.ts'
 import { type PeerServer, peerServer } from '../peers/peer-server.ts'
 import { openSecurity, type Security } from '../tls/security.ts'
 import { type Resources, runServer } from './assembly.ts'
 import { type DiskFaults, diskFaults } from './disk-faults.ts'
 import { firstSteps } from './first-steps.ts'
+import { forceNewCluster } from './force-new-cluster.ts'
 import { tuningGarbageCollection } from './garbage-collection.ts'
-import { hasData } from './has-data.ts'
 import { withRejoin } from './lifecycle.ts'
-import { howToReplace, rejectionOptions } from './replacement.ts'
+import { howToReplace } from './replacement.ts'
 import { systemPlatform } from './server.ts'
 import { openServiceManager, type ServiceManager } from './service-manager.ts'
 import { openState } from './state.ts'
@@ -190,37 +188,6 @@ async function openResources(
       await storage[Symbol.asyncDispose]()
     },
   }
-}
-
-/**
- * Forces a single-member cluster, as a last resort after permanent quorum loss. Entries that were
- * not replicated to this member are lost. The removed members' IDs are never reused.
- */
-export async function forceNewCluster(config: ServerConfig, log: Log): Promise<void> {
-  const { member, dataDir } = config
-  if (!(await hasData(config)))
-    throw new DirectoryError(
-      `cannot force a new cluster from ${dataDir}, because this member has never received any data. Nothing was changed. Compare the other members with \`coracle inspect\``,
-    )
-  await using storage = await openStorage(config)
-  await using state = openState(config)
-  const members = [{ id: member.nodeId, address: joinPeerUrls(member.peerUrls) }]
-  const { previous, position, knownCommitted } = await recoverCluster(storage, {
-    id: member.nodeId,
-    members,
-    commitUncertain: true,
-    stateMachine: state.stateMachine,
-    ...rejectionOptions(config),
-  })
-  await recordFence(dataDir, false)
-  log.warn(
-    {
-      'previous-voters': previous.voters,
-      'known-committed-index': knownCommitted,
-      'recovered-index': position.index - 1,
-    },
-    'restarted as a one-member cluster; entries that only other members had are lost',
-  )
 }
 
 function logStart(config: ServerConfig, log: Log): void {

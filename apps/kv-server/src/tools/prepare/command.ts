@@ -11,7 +11,7 @@ import { OperatorError } from '../../base/operator-error.ts'
 import { resolveConfig, resolveDataDir, type ServerConfig } from '../../member/config/config.ts'
 import { claimDirectory, isInitialized, withIdentity } from '../../member/data-dir/identity.ts'
 import { parseCommandLine } from '../../member/flags/parse.ts'
-import { forceNewCluster } from '../../member/start/run-member.ts'
+import { forceNewCluster } from '../../member/start/force-new-cluster.ts'
 import { setFence } from './fence.ts'
 import { restoreIfNew } from './initial-snapshot.ts'
 import { checkSurvivor } from './survivor.ts'
@@ -20,7 +20,7 @@ const OK = 0
 const FAILED = 1
 
 const HELP = `Usage: coracle prepare --snapshot FILE [--bump-revision N] [member flags]
-       coracle prepare --force-new-cluster [member flags]
+       coracle prepare --force-new-cluster [--bump-revision N] [member flags]
        coracle prepare --fence on|off [member flags]
        coracle prepare --survivor NAME [member flags]
 
@@ -31,7 +31,8 @@ Flags:
                             only the first member in --initial-cluster restores it, and only after all others
                             report that no cluster exists. Fails if the member has data from another source.
                             Later backups of this cluster may overwrite the file. Requires --auto-join
-  --bump-revision <number>  increase the snapshot's revision, and mark earlier revisions as compacted
+  --bump-revision <number>  increase the revision, and mark earlier revisions as compacted. 0 keeps both.
+                            Default: one billion, or 0 for a snapshot from etcd
   --force-new-cluster       remove all other members, after permanent quorum loss. Fails if the member has no data
   --fence <on|off>          prevent this member from starting, while another one is recovered or restored. Turn it
                             off only if no recovered or restored member exists, or there will be two clusters
@@ -54,7 +55,7 @@ export async function runPrepareCommand(
     return OK
   }
   const { settings } = parsed
-  const { snapshot, fence, survivor, 'bump-revision': bump = '0' } = taken
+  const { snapshot, fence, survivor, 'bump-revision': bump } = taken
   if ([snapshot, fence, survivor, settings['force-new-cluster']].filter(Boolean).length !== 1)
     throw new UsageError(
       'prepare needs one of --snapshot, --force-new-cluster, --fence and --survivor; see --help',
@@ -63,7 +64,9 @@ export async function runPrepareCommand(
     throw new UsageError('--snapshot needs --auto-join, or the other members could start empty')
   if (fence !== undefined && fence !== 'on' && fence !== 'off')
     throw new UsageError('--fence must be on or off')
-  if (!/^\d{1,15}$/.test(bump)) throw new UsageError('--bump-revision must be a whole number')
+  if (bump !== undefined && !/^\d{1,15}$/.test(bump))
+    throw new UsageError('--bump-revision must be a whole number')
+  const bumpRevision = bump === undefined ? undefined : Number(bump)
   const config = resolveConfig(settings, { isInitialized: isInitialized(resolveDataDir(settings)) })
   const log = createLog('info', process.stderr)
   // A container's first process ignores signals that it does not handle. Every step can be retried.
@@ -71,8 +74,8 @@ export async function runPrepareCommand(
   try {
     if (survivor !== undefined) await checkSurvivor(config, survivor, log)
     else if (fence !== undefined) await setFence(config, fence === 'on', log)
-    else if (snapshot === undefined) await removeOtherMembers(config, log)
-    else await restoreIfNew(config, { snapshot, bumpRevision: Number(bump), log })
+    else if (snapshot === undefined) await removeOtherMembers(config, log, bumpRevision)
+    else await restoreIfNew(config, { snapshot, bumpRevision, log })
     return OK
   } catch (error) {
     log.fatal(`the data directory was not prepared: ${explain(error)}`)
@@ -80,9 +83,9 @@ export async function runPrepareCommand(
   }
 }
 
-async function removeOtherMembers(config: ServerConfig, log: Log): Promise<void> {
+async function removeOtherMembers(config: ServerConfig, log: Log, bump?: number): Promise<void> {
   const identity = isInitialized(config.dataDir) ? await claimDirectory(config, log) : null
   if (identity === null)
     throw new OperatorError(`no member has run in ${config.dataDir}; choose a member with data`)
-  await forceNewCluster(withIdentity(config, identity), log)
+  await forceNewCluster(withIdentity(config, identity), log, bump)
 }

@@ -36,7 +36,7 @@ const ATTEMPTS_PER_WARNING = 30
 
 interface Options {
   readonly snapshot: string
-  readonly bumpRevision: number
+  readonly bumpRevision: number | undefined
   readonly log: Log
 }
 

@@ -46,7 +46,7 @@ const ABOUT_FILE =
   '\n<file> is a snapshot or embedded server backup (optionally in gzip or zip format),\nor the data directory of a stopped member.'
 
 interface RestoreFlags extends MemberFlags, RootPasswordFlags {
-  readonly bumpRevision: number
+  readonly bumpRevision?: number
   readonly markCompacted: boolean
   readonly skipHashCheck: boolean
 }
@@ -105,7 +105,11 @@ function commandLine(choose: (work: () => Promise<void>) => void): Command {
     .action((file: string, flags: StatusFlags) => choose(() => printStatus(file, flags)))
   addRootPasswordFlag(addMemberFlags(snapshot.command('restore <file>')))
     .description('restore a snapshot to a data directory for a new cluster')
-    .option('--bump-revision <number>', 'increase the revision by this number', parseInteger, 0)
+    .option(
+      '--bump-revision <number>',
+      "increase the revision by this number (default: one billion, or 0 for etcd's files)",
+      parseInteger,
+    )
     .addOption(
       toggle(
         'mark-compacted',
@@ -120,7 +124,7 @@ function commandLine(choose: (work: () => Promise<void>) => void): Command {
     )
     .addOption(new Option('-w, --write-out <format>').hideHelp())
     .action((file: string, flags: RestoreFlags) => {
-      if (flags.bumpRevision > 0 !== flags.markCompacted)
+      if ((flags.bumpRevision ?? 0) > 0 !== flags.markCompacted)
         throw new UsageError(
           '--mark-compacted required if --bump-revision > 0, and not allowed otherwise',
         )

@@ -16,6 +16,7 @@ import { filesIn, listPartDirectories, storageLocation } from '../../member/data
 import {
   hashRootPassword,
   withRoot,
+  REVISION_BUMP,
   writeInitialState,
 } from '../../member/data-dir/initial-state.ts'
 import { copyOwnership } from '../../member/data-dir/owner.ts'
@@ -41,9 +42,9 @@ export interface RestoreOptions {
   /**
    * The amount to add to the snapshot's revision, or 0 to keep it. Bumping also marks all earlier
    * revisions as compacted. Clients with data cached from before the restore then get a compaction
-   * error and reload.
+   * error and reload. Default: {@link REVISION_BUMP}, but 0 for a migration or a file from etcd.
    */
-  readonly bumpRevision: number
+  readonly bumpRevision: number | undefined
   readonly skipHashCheck: boolean
   readonly storage: StorageSettings['storage']
   /** The initial migration phase. Default: none. */
@@ -204,8 +205,9 @@ async function withRootPassword(
 
 function toInitialContents(
   saved: KvContents,
-  { bumpRevision, migration }: RestoreOptions,
+  { bumpRevision: given, migration }: RestoreOptions,
 ): KvContents {
+  const bumpRevision = given ?? (saved.isFromEtcd || migration !== undefined ? 0 : REVISION_BUMP)
   if (bumpRevision !== 0 && migration !== undefined)
     throw new OperatorError(
       '--follow needs the revisions of the old cluster: leave out --bump-revision',

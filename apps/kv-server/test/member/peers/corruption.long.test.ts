@@ -19,7 +19,12 @@ test('--force-new-cluster creates a single-member cluster that new members can j
   const [survivor] = cluster.members as [TestMember]
   await survivor.client.put('kept', 'yes')
   await Promise.all(cluster.members.map((member) => member.kill()))
-  await survivor.restart({ flags: ['--force-new-cluster'] })
+  // Only the first start can lose writes, so only it raises the revision.
+  for (let start = 0; start < 2; start++) {
+    await survivor.kill()
+    await survivor.restart({ flags: ['--force-new-cluster'] })
+    expect((await survivor.client.range('kept')).revision).toBe(1_000_000_002)
+  }
   await expectAllHold([survivor], 'kept', new Map([['kept', 'yes']]))
   using admin = adminOf(survivor.address)
   expect((await admin.members()).map(({ name }) => name)).toEqual(['infra1'])

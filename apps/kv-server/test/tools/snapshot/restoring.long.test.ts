@@ -99,6 +99,15 @@ describe('restore with only --data-dir', () => {
   })
 })
 
+test.each([
+  [[], 1_000_000_003],
+  [['--bump-revision=0'], 3],
+  [['--follow'], 3],
+])('a restore with the flags %j starts at revision %i', (flags, revision) => {
+  const dataDir = join(old.directory, `revision${flags.join()}`)
+  expect(restore(dataDir, ...flags)).toContain(`revision ${revision}\n`)
+})
+
 test('--force-new-cluster starts a one-member cluster from a restored snapshot', async () => {
   await using cluster = await planned(3)
   const [member] = cluster.members as [TestMember]
@@ -181,13 +190,13 @@ test.each([
     if (what !== 'no snapshot')
       coracle('snapshot', 'restore', olderFile, `--data-dir=${restoredOf(odd)}`, ...flagsOf(odd))
     await expect(start(cluster, [`--peer-transport=${transport}`])).rejects.toThrow(
-      /(?:revision 1|of a restore), but \S+ was restored from snapshot \w+ at revision 3, .*from the same file/,
+      /(?:revision 1000000001|of a restore), but \S+ was restored from snapshot \w+ at revision 1000000003, .*from the same file/,
     )
     await Promise.all(others.map((member) => member.ready()))
     await expectAllHold(others, 'kept/', DATA)
     const from = `--from=http://127.0.0.1:${others[0].plan.peerPort}`
     expect(coracle('repair', from, `--data-dir=${restoredOf(odd)}`).stderr).toContain(
-      'at revision 3, but this member',
+      'at revision 1000000003, but this member',
     )
   },
 )
