@@ -1,3 +1,4 @@
+import { buffer } from 'node:stream/consumers'
 import { once, EventEmitter } from 'node:events'
 import { rm } from 'node:fs/promises'
 import { join } from 'node:path'
@@ -249,6 +250,18 @@ test('an in-place restore requires allowStale if the backup ends before the requ
   expect(
     (await planPutBack(client, state, { prefix: 'k/', allowStale: true })).changes,
   ).toHaveLength(1)
+})
+
+test('a full restore to a time after the end of the archive is rejected', async () => {
+  const { to: from, agent } = await newBackedUp()
+  await agent.close()
+  await using late = await openBackup({ from, at: new Date(Date.now() + 1_000) })
+  await expect(buffer(late.snapshot())).rejects.toMatchObject({
+    code: 'NOT_FOUND',
+    lastWhole: late.moment,
+  })
+  await using older = await openBackup({ from, revision: late.moment.revision })
+  expect((await buffer(older.snapshot())).length).toBeGreaterThan(0)
 })
 
 test('the backup of an idle cluster is not reported as stale', async () => {

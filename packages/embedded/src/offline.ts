@@ -96,7 +96,8 @@ export async function restoreEmbedded(
 /**
  * Performs point-in-time recovery from a continuous backup archive. Works like
  * {@link restoreEmbedded}, but restores a given time, a given revision or the latest state. Rejects
- * with a {@link BackupError} if the required archive data is missing or corrupt.
+ * with a {@link BackupError} if the required archive data is missing or corrupt, or if the archive
+ * does not cover `at`.
  *
  * @example
  * await restoreEmbeddedAt({ from: 's3://bucket/shop', at: new Date('2026-12-24T17:59Z'), location:

@@ -97,8 +97,9 @@ export const CLUSTER_ACTIONS: Actions = {
     const { world, services, auditor } = deployment
     const { random } = world
     const at = new Date(world.timeOfDay() - random.whole(0, 10_000))
-    const restored = await auditor.restore(random.chance(0.5) ? { at } : {})
-    if (restored instanceof BackupError) return
+    const isByTime = random.chance(0.5)
+    const restored = await auditor.restore(isByTime ? { at } : {})
+    if (restored instanceof BackupError || (isByTime && restored.backup.mayBeStale)) return
     const bumpRevision = random.pick([undefined, 0])
     const spare = await restoreToSpare(world, restored.backup.toFirstContents({ bumpRevision }))
     if (random.chance(0.3)) await Promise.all(services.map((service) => service.close()))

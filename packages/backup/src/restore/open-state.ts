@@ -45,7 +45,10 @@ export interface BackupState extends AsyncDisposable {
   readonly warnings: readonly string[]
   /** True if the state may be missing writes from before the requested time. */
   readonly mayBeStale?: boolean
-  /** Streams a snapshot file for `coracle snapshot restore` or `etcdutl snapshot restore`. */
+  /**
+   * Streams a snapshot file for `coracle snapshot restore` or `etcdutl snapshot restore`. Throws
+   * `NOT_FOUND` if `at` was given and `mayBeStale` is true.
+   */
   snapshot(options?: BumpOptions): AsyncIterable<Uint8Array>
   /** Releases the temporary files in `scratch`. */
   close(): Promise<void>
@@ -63,6 +66,7 @@ export interface BackupState extends AsyncDisposable {
   readonly presumedEnded?: readonly string[]
   /**
    * Returns the initial state for a new cluster. Deterministic for a given archive and options.
+   * Throws like `snapshot`.
    *
    * @internal
    */
@@ -112,8 +116,12 @@ export async function openBackup(options: MomentOptions): Promise<BackupState> {
         ...(await describeLockedDatabases(built.changes('checking for locked databases'))),
       ]
       const safeRevision = findSafeRevision(timelines)
+      const uncovered = target.time === Infinity ? [] : staleness
       return {
-        ...toState({ full, built, warnings, safeRevision }, reader.archive.platform.clock),
+        ...toState(
+          { full, built, warnings, uncovered, safeRevision },
+          reader.archive.platform.clock,
+        ),
         mayBeStale: staleness.length > 0,
         presumedEnded: isByTime
           ? timelines.slice(0, timelines.indexOf(chosen)).map(({ name }) => name)
@@ -238,15 +246,23 @@ function toState(
     readonly full: Full
     readonly built: RebuiltState
     readonly warnings: readonly string[]
+    /** The reasons why the state may lack writes from before the requested time. */
+    readonly uncovered: readonly string[]
     readonly safeRevision: number
   },
   clock: Clock,
 ): BackupState {
-  const { full, built, warnings, safeRevision } = parts
+  const { full, built, warnings, uncovered, safeRevision } = parts
   const { contents, replay } = built
   const moment = toMoment({ ...full.file, revision: replay.revision, time: replay.time })
   const toFirst = (options: BumpOptions = {}): KvContents => {
     checkObject('options', options)
+    if (uncovered.length > 0)
+      throw new BackupError(
+        'NOT_FOUND',
+        `the archive does not cover the requested time: ${uncovered.join('; ')}. To accept the older state, restore revision ${moment.revision}`,
+        { lastWhole: moment },
+      )
     const { bumpRevision } = options
     const marked = markRestored(contents, moment, full.header.origin.lineage)
     if (bumpRevision === undefined) return dropCompacted(toFirstContents(marked, safeRevision))

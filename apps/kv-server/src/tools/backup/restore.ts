@@ -83,10 +83,11 @@ async function toMember(options: MomentOptions, flags: Flags, bar: ProgressBar):
   const { text, ...member } = resolveNewMember(flags)
   const revision = await inFreeDirectory(member, async () => {
     await using state = await openBackup({ ...options, scratch: options.scratch ?? member.dataDir })
+    const contents = state.toFirstContents(flags)
     bar[Symbol.dispose]()
     reportMoment(state)
     const rootPassword = resolveRootPassword(flags)
-    return await restoreInto(state.toFirstContents(flags), { ...member, rootPassword })
+    return await restoreInto(contents, { ...member, rootPassword })
   })
   bar[Symbol.dispose]()
   printError(`restored: data-dir ${member.dataDir}, ${text}; it resumes at revision ${revision}`)
@@ -104,6 +105,7 @@ async function toSnapshot(
   using scratch = scratchIn(directory)
   const partial = scratch.makePath('snapshot.db')
   await using state = await openBackup({ ...options, scratch: options.scratch ?? directory })
+  const { revision } = state.toFirstContents(flags)
   bar[Symbol.dispose]()
   reportMoment(state)
   await writeFile(partial, state.snapshot(flags), { mode: 0o600, flush: true })
@@ -113,9 +115,7 @@ async function toSnapshot(
   await retryWhileBusy(() => rename(partial, file))
   await syncDirectory(directory)
   bar[Symbol.dispose]()
-  printError(
-    `wrote ${path}; a cluster restored from it resumes at revision ${state.toFirstContents(flags).revision}`,
-  )
+  printError(`wrote ${path}; a cluster restored from it resumes at revision ${revision}`)
 }
 
 function checkMissing(path: string): void {
