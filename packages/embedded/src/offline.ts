@@ -53,7 +53,7 @@ const NO_INFO: BackupInfo = { name: '', clusterId: 0, term: 1, index: 1 }
  * restore may have increased by billions.
  */
 const MAX_FIRST_INDEX = 1_000_000_000
-/** Records that the caller chose the revision, so that the member does not warn of reused revisions. */
+/** Records that the caller chose the revision, so that the member does not raise it at its start. */
 const acceptRevision: FirstCommands = async ({ last }) => [encodeCheckedTerm(last.term)]
 
 /**
@@ -134,8 +134,6 @@ export async function restoreEmbeddedAt(
  * a higher term and revision. Writes that were not replicated to this member are lost, even if
  * acknowledged. Rejects with the same errors as `recoverMember` from `@coracle/cluster`. Call it
  * again if it fails or is interrupted, or if the recovered member logs that it needs confirmation.
- * A member that starts after a failed call may keep its old revision, and then logs the warning
- * `reused-revisions`.
  */
 export async function recoverEmbedded(options: RecoverEmbeddedOptions): Promise<Recovery> {
   checkObject('options', options)

@@ -21,7 +21,6 @@ import {
   startClusteredServer,
 } from '@coracle/etcd-api'
 import type { KvResult } from '@coracle/kv-state-machine'
-import { warnOfReusedRevisions } from '@coracle/kv-state-machine/maintenance'
 import {
   type AllowUndefined,
   StorageError,
@@ -235,9 +234,6 @@ async function start(options: EmbeddedOptions): Promise<RunningEmbedded> {
         statistics: listenClients.length > 0,
       },
     })
-    warnOfReusedRevisions(server.member.node, keys.stateMachine, (message) =>
-      log({ level: 'warn', type: 'reused-revisions', message }),
-    )
     forwarding.server = server
     page.add(() => formatMetrics(server.member.health()))
     const embedded = toEmbedded(server, keys, startBackup?.(server))

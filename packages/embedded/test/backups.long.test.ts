@@ -144,37 +144,34 @@ test('recovery bumps the revision, including on members that join later', async 
   expect((await b.client.get('a'))?.text).toBe('1')
 })
 
-/** Starts a member, and returns its warnings of reused revisions once it has checked for them. */
-async function collectWarnings(location: string): Promise<readonly string[]> {
-  const warnings: string[] = []
-  await using server = await start({
-    location,
-    log: ({ type, message }) => void (type === 'reused-revisions' && warnings.push(message)),
-  })
-  // The check's read began earlier, so it completes first.
-  await server.member.node.read()
-  await server.client.put('a', '1')
-  return warnings
+/** Starts a member, and returns the revision of its first write. */
+async function firstRevision(location: string, workerThread = false): Promise<number> {
+  await using server = await start({ location, workerThread })
+  return (await server.client.put('a', '1')).revision
 }
 
-test('a member warns once if its recovery failed to raise the revision', async () => {
-  const location = await newDirectory()
-  expect(await collectWarnings(location)).toEqual([])
-  const failing = recoverEmbedded({ location, bumpRevision: Number.MAX_SAFE_INTEGER })
-  await expect(failing).rejects.toThrow(RangeError)
-  expect(await collectWarnings(location)).toEqual([expect.stringContaining('recoverEmbedded')])
-  expect(await collectWarnings(location)).toEqual([])
-})
+test.for([false, true])(
+  'a member raises the revision once if its recovery failed to (workerThread: %s)',
+  async (workerThread) => {
+    const location = await newDirectory()
+    await firstRevision(location)
+    const failing = recoverEmbedded({ location, bumpRevision: Number.MAX_SAFE_INTEGER })
+    await expect(failing).rejects.toThrow(RangeError)
+    const raised = await firstRevision(location, workerThread)
+    expect(raised).toBeGreaterThan(1e12)
+    expect(await firstRevision(location)).toBe(raised + 1)
+  },
+)
 
-test.for([{}, { bumpRevision: 0 }, { bumpRevision: 10 }])(
-  'a member does not warn of reused revisions after a restore or a recovery with %j',
-  async (bump) => {
+test.for([0, 10])(
+  'a member keeps the revision that bumpRevision: %i chose',
+  async (bumpRevision) => {
     const original = await start({ location: await newDirectory() })
     const location = await newDirectory()
-    await restoreEmbedded(original.member.backup(), { location, ...bump })
-    expect(await collectWarnings(location)).toEqual([])
-    await recoverEmbedded({ location, ...bump })
-    expect(await collectWarnings(location)).toEqual([])
+    await restoreEmbedded(original.member.backup(), { location, bumpRevision })
+    expect(await firstRevision(location)).toBe(2 + bumpRevision)
+    await recoverEmbedded({ location, bumpRevision })
+    expect(await firstRevision(location)).toBe(3 + 2 * bumpRevision)
   },
 )
 

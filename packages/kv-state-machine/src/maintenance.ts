@@ -18,5 +18,6 @@ export {
 } from './maintenance/lease-deadlines.ts'
 export { leaseExpiry, MAX_LEASE_TTL, minLeaseTtl } from './maintenance/lease-expiry.ts'
 export { exceedsQuota, LEASE_COST_BYTES, putCost } from './maintenance/quota.ts'
-export { encodeCheckedTerm, warnOfReusedRevisions } from './recovery/checked-term.ts'
+export { encodeCheckedTerm } from './recovery/checked-term.ts'
 export { raiseRevision } from './recovery/raise-revision.ts'
+export { guardRevisions } from './recovery/revision-guard.ts'

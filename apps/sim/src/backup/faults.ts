@@ -2,6 +2,8 @@
 import { BackupError } from '@coracle/backup'
 import { restoreSnapshot } from '@coracle/cluster'
 import { encodeSnapshot, type KvContents } from '@coracle/kv-state-machine'
+import { encodeCheckedTerm } from '@coracle/kv-state-machine/maintenance'
+import type { FirstCommands } from '@coracle/raft-core'
 import { steadyEnvironment } from '@coracle/simulator/world'
 import { Faults } from '../harness/faults.ts'
 import { SimulatedHost } from '../harness/host.ts'
@@ -147,7 +149,9 @@ export async function compact(deployment: Deployment): Promise<void> {
 async function restoreToSpare(world: World, contents: KvContents): Promise<SimulatedHost<never>> {
   const spare = new SimulatedHost<never>(world, 'spare')
   const environment = steadyEnvironment(world.clock, world.random)
-  const options = { storage: spare.disk.open(), environment }
+  // As in `restoreEmbeddedAt`, the record keeps the member from raising the revision again.
+  const firstCommands: FirstCommands = async ({ last }) => [encodeCheckedTerm(last.term)]
+  const options = { storage: spare.disk.open(), environment, firstCommands }
   await restoreSnapshot({ term: 1, index: 1 }, encodeSnapshot(contents), options)
   return spare
 }

@@ -4,6 +4,7 @@
  */
 import { UNKNOWN_CLUSTER_ID } from '@coracle/etcd-protocol'
 import { type KvResult, kvStateMachine } from '@coracle/kv-state-machine'
+import { guardRevisions } from '@coracle/kv-state-machine/maintenance'
 import {
   type ClusterId,
   type Environment,
@@ -127,12 +128,14 @@ export async function startClusteredServer<Started extends StartedMember>(
   }
   const close = (): Promise<void> => (stopped ??= stop().then(() => published))
   try {
-    const { electionTicks, tickMs, leaderPriority } = await node.reconfigure({})
+    const { electionTicks, tickMs, leaderPriority, requestTimeoutMs } = await node.reconfigure({})
+    const guarded = { node, stateMachine, environment, requestTimeoutMs, joinsAutomatically: true }
+    const propose = await guardRevisions(guarded, {})
     server = await serveEtcd({
       defragment: async () => await started.defragment?.(),
       ...others,
       ...parts,
-      node,
+      node: { ...node, propose },
       stateMachine,
       metrics,
       listen,
