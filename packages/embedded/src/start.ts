@@ -27,10 +27,17 @@ import {
   systemEnvironment,
   type Waiting,
 } from '@coracle/raft-core'
-import { checkArray, checkObject, copyOptions, omitUndefined } from '@coracle/raft-core/checks'
+import {
+  checkArray,
+  checkObject,
+  checkOptional,
+  copyOptions,
+  omitUndefined,
+} from '@coracle/raft-core/checks'
 import manifest from '../package.json' with { type: 'json' }
 import { type EmbeddedBackupOptions, prepareBackupAgent } from './backups/continuous.ts'
 import { resolveLocation } from './directory.ts'
+import { checkLocal } from './exposure.ts'
 import { Forwarding } from './forwarding.ts'
 import { MetricsPage, type MetricsSource } from './metrics.ts'
 import { type Platform, systemPlatform } from './platform.ts'
@@ -53,10 +60,12 @@ export interface EmbeddedOptions
   readonly location: string
   /**
    * Listen addresses for external clients such as `coracle status`, for example `127.0.0.1:2379`.
-   * These listeners do not use TLS and are not protected by `secret`. Browser requests are rejected
-   * unless allowed by `corsOrigins` or `browserHosts`. Default: none.
+   * These listeners do not use TLS and are not protected by `secret`. The start therefore rejects
+   * with a TypeError if an address is not loopback and authentication is disabled. Default: none.
    */
   readonly listenClients?: readonly string[]
+  /** Allows `listenClients` beyond loopback without authentication. Default: false. */
+  readonly insecureClients?: boolean
   /** History retention policy, or null to disable automatic compaction. Default: five minutes. */
   readonly autoCompaction?: NonNullable<EtcdServerOptions['autoCompaction']> | null
   /**
@@ -103,6 +112,7 @@ export interface RunningEmbedded extends Embedded {
 const OPTIONS = [
   ...MEMBER_OPTIONS,
   'listenClients',
+  'insecureClients',
   'corsOrigins',
   'browserHosts',
   'autoCompaction',
@@ -159,6 +169,7 @@ export async function startEmbedded(
 async function start(options: EmbeddedOptions): Promise<RunningEmbedded> {
   const {
     listenClients = [],
+    insecureClients = false,
     corsOrigins = [],
     browserHosts,
     autoCompaction = { mode: 'periodic', retentionMs: RETENTION_MS },
@@ -176,6 +187,7 @@ async function start(options: EmbeddedOptions): Promise<RunningEmbedded> {
   for (const name of UNSUPPORTED)
     if (name in member) throw new TypeError(`an embedded server has no option ${name}`)
   checkArray('listenClients', listenClients)
+  checkOptional(options, { insecureClients: 'boolean' })
   checkObject('limits', limits)
   const { maxRequestBytes = Math.min(member.maxCommandBytes ?? Infinity, MAX_REQUEST_BYTES) } =
     limits
@@ -232,6 +244,9 @@ async function start(options: EmbeddedOptions): Promise<RunningEmbedded> {
         serverVersion: manifest.version,
         waitForMajority: member.waitForMajority ?? true,
         statistics: listenClients.length > 0,
+        beforeListening() {
+          if (!insecureClients && !keys.stateMachine.auth.enabled) checkLocal(listenClients)
+        },
       },
     })
     forwarding.server = server

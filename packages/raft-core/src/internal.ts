@@ -84,3 +84,4 @@ export {
   type SnapshotMedium,
 } from './storage/snapshot-manager.ts'
 export { checkGroupName } from './shared-transport/packets.ts'
+export { isLoopback } from './transport/exposure.ts'

@@ -71,8 +71,7 @@ const READMES = {
     declare const signal: AbortSignal`,
   embedded: `${firstExample('embedded')}
     import { createReadStream } from 'node:fs'
-    import { restoreEmbedded, restoreEmbeddedAt, saveBackup } from '@coracle/embedded'
-    declare const app: import('fastify').FastifyInstance`,
+    import { restoreEmbedded, restoreEmbeddedAt, saveBackup } from '@coracle/embedded'`,
   'etcd-api': `${NODE_LAYERS}
     import { kvStateMachine } from '@coracle/kv-state-machine'
     import { startNode } from '@coracle/raft-core'

@@ -71,6 +71,8 @@ export interface ClusteredServerOptions<Started extends StartedMember>
      * requires a quorum.
      */
     readonly waitForMajority: boolean
+    /** Called once the member has started. If it throws, the member is closed. */
+    readonly beforeListening?: () => void
   }
 }
 
@@ -128,7 +130,11 @@ export async function startClusteredServer<Started extends StartedMember>(
   }
   const close = (): Promise<void> => (stopped ??= stop().then(() => published))
   try {
-    const { electionTicks, tickMs, leaderPriority, requestTimeoutMs } = await node.reconfigure({})
+    parts?.beforeListening?.()
+    const { electionTicks, tickMs, leaderPriority, requestTimeoutTicks } = await node.reconfigure(
+      {},
+    )
+    const requestTimeoutMs = requestTimeoutTicks * tickMs
     const guarded = { node, stateMachine, environment, requestTimeoutMs, joinsAutomatically: true }
     const propose = await guardRevisions(guarded, {})
     server = await serveEtcd({

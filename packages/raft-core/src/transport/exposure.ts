@@ -47,7 +47,7 @@ function isLocal(place: Place): boolean {
 }
 
 /** No name but `localhost` counts, because a name can resolve to another address at the next start. */
-function isLoopback(host: string): boolean {
+export function isLoopback(host: string): boolean {
   if (host.toLowerCase() === 'localhost' || IPV4_LOOPBACK.test(host)) return true
   const url = `http://[${host}]`
   return URL.canParse(url) && IPV6_LOOPBACK.test(new URL(url).hostname)
