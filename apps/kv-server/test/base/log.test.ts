@@ -33,6 +33,19 @@ test('the logger writes to every output and appends to existing files', async ()
   for (const path of [a, b]) expect(messages(path)).toEqual(['first', 'last', 'second', 'last'])
 })
 
+test('the text format escapes control characters in messages and fields', async () => {
+  const path = join(directory(), 'text.log')
+  using opened = vi.spyOn(pino, 'destination')
+  const { log, settle, flush } = openLog({ level: 'info', format: 'console', outputs: [path] })
+  log.warn({ why: 'a\nb' }, 'c\x1b')
+  await settle()
+  flush()
+  const stream = opened.mock.results[0]!.value
+  stream.end()
+  await once(stream, 'close')
+  expect(readFileSync(path, 'utf8')).toContain('c\\x1b why=a\\x0ab\n')
+})
+
 test('reports an unwritable log output with a one-line error', () => {
   const outputs = [join(directory(), 'no', 'such.log')]
   expect(() => openLog({ level: 'info', format: 'json', outputs })).toThrow(
