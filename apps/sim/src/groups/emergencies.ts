@@ -207,7 +207,9 @@ function findProblem(hosts: readonly Host[], host: Host, name: string): string |
   if (!isBlocked && running.status().rollback?.groups.includes(name))
     return `${id} still rebuilds ${name}`
   // With `fixedMembers` and varying lists, two groups can also block each other before either commits.
-  const lists = new Set(hosts.flatMap((each) => each.statusOf(name)?.membership.voters.join() ?? []))
+  const lists = new Set(
+    hosts.flatMap((each) => each.statusOf(name)?.membership.voters.join() ?? []),
+  )
   if (clusters.size === 0 && lists.size > 1) return null
   if (!stored.has(name) && !running.list().includes(name)) return null
   if (host.mayUnload) return findStoredProblem(hosts, host, name)
