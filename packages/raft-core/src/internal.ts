@@ -48,7 +48,7 @@ export {
 } from './node/startup/rejection.ts'
 export { RESTORE_OPTIONS } from './node/backup/restore.ts'
 export { checkBumps, counterAt, raise, raiseTo } from './node/offline/raise.ts'
-export { RECOVERY_TERM_STEP } from './protocol/removal.ts'
+export { RECOVERY_TERM_STEP } from './types.ts'
 export { loadSyncPoint } from './node/snapshots/sync-point.ts'
 
 // Storage adapters

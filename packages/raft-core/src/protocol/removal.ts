@@ -1,5 +1,11 @@
 import type { Message, Removed } from '../messages.ts'
-import type { LogIndex, Membership, NodeId, Peer } from '../types.ts'
+import {
+  type LogIndex,
+  type Membership,
+  type NodeId,
+  type Peer,
+  RECOVERY_TERM_STEP,
+} from '../types.ts'
 import { ignore, send } from './effects.ts'
 import { otherVoters, probe } from './request-vote.ts'
 import { becomeFollower } from './roles.ts'
@@ -23,14 +29,6 @@ const REPLY_TIMEOUTS = 4
  * number of extra connections.
  */
 const MAX_REMOVED_SENDERS = 16
-
-/**
- * Recovery increases the term by this amount, to fence off old members that are still running.
- * Their elections will not reach such a high term in practice.
- *
- * @internal
- */
-export const RECOVERY_TERM_STEP = 1_000_000
 
 /** Returns whether a message must be rejected because its sender's removal has been committed. */
 export function isRemoved(raft: RaftState, { from, term }: Message): boolean {

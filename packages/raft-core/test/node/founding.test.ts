@@ -4,7 +4,7 @@ import type { Message } from '../../src/messages.ts'
 import { collect } from '../../src/conformance/check.ts'
 import { streamOf } from '../support/backups.ts'
 import { Disk } from '../support/disk.ts'
-import { heartbeat, text, voters } from '../support/messages.ts'
+import { heartbeat, preVote, text, voters } from '../support/messages.ts'
 import { TestStorage, watchOutcome, World } from '../support/world.ts'
 
 const ids = ['a', 'b', 'c']
@@ -304,6 +304,20 @@ describe('a sole initial member that starts empty after its cluster has grown', 
     await using world = await grow('b', 'c')
     await world.start('a', alone)
     await world.deliver({ ...heartbeat({ from: 'b', to: 'a', term: 9 }), expectsData: true })
+    expect(await world.at('a').node.stopped).toMatchObject(FOUNDED_AGAIN)
+  })
+
+  test('stops although it has adopted the term of its recovered cluster', async () => {
+    await using world = await grow('b', 'c')
+    const term = 1_000_004
+    const storage = new TestStorage(new Disk())
+    storage.appends.isShut = true
+    await world.start('a', { ...alone, storage })
+    await world.deliver({ ...preVote({ from: 'b', to: 'a', term, last: [term, 9] }), clusterId: 7 })
+    storage.appends.open()
+    await world.tick(30)
+    expect(world.at('a').node.status().term).toBeGreaterThan(1_000_000)
+    await world.deliver({ ...heartbeat({ from: 'b', to: 'a', term }), expectsData: true })
     expect(await world.at('a').node.stopped).toMatchObject(FOUNDED_AGAIN)
   })
 

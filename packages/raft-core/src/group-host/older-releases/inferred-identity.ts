@@ -2,7 +2,7 @@
  * Releases 0.7 and 0.8 store and send no identity. For their groups and their processes, it is inferred from
  * the cluster id, the members and the terms. Only identity.ts uses this file.
  */
-import { RECOVERY_TERM_STEP } from '../../protocol/removal.ts'
+import { RECOVERY_TERM_STEP } from '../../types.ts'
 import type { View } from '../view.ts'
 
 /**

@@ -31,7 +31,9 @@ export class FoundingWarnings {
   get reason(): string | null {
     const { id, lastIndex, leader, isFounding } = this.#raft
     if (isFounding && lastIndex === 0 && leader === null)
-      return `node ${id} has no data, and waits until a leader adds it. To create a cluster, pass membership`
+      return this.#hasReportedLoss
+        ? `node ${id} has no data. ${adviseOnLoss(id)}`
+        : `node ${id} has no data, and waits until a leader adds it. To create a cluster, pass membership`
     if (this.#waiting === null) return null
     const { missing } = this.#waiting
     const whom = missing === '' ? '' : `, and node ${id} waits for ${missing}`
