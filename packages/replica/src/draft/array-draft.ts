@@ -23,17 +23,18 @@ export class ArrayDraft extends Draft<unknown[]> {
       case DRAFT:
         return this
       case 'pop':
-        return () => (this.#length === 0 ? undefined : this.#pop())
+        return this.method(() => (this.#length === 0 ? undefined : this.#pop()))
       case 'shift':
-        return () => (this.#length === 0 ? undefined : this.#shift())
+        return this.method(() => (this.#length === 0 ? undefined : this.#shift()))
       case 'unshift':
-        return (...items: unknown[]) => (this.#splice(0, 0, items), this.#length)
+        return this.method((...items: unknown[]) => (this.#splice(0, 0, items), this.#length))
       case 'splice':
-        return (...all: [number, number, ...unknown[]]) =>
-          this.#splice(all[0], all.length === 1 ? Infinity : all[1], all.slice(2))
+        return this.method((...all: [number, number, ...unknown[]]) =>
+          this.#splice(all[0], all.length === 1 ? Infinity : all[1], all.slice(2)),
+        )
       case 'values':
       case Symbol.iterator:
-        return () => keepOpen(this.#values())
+        return this.method(() => keepOpen(this.#values()))
       default:
         return this.transaction.view(Reflect.get(this.base, key), this, key)
     }

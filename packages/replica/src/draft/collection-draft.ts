@@ -15,9 +15,13 @@ export class CollectionDraft extends Draft<Collection> {
     // Deep comparisons read the tag, and then mistake the proxy for an empty plain object.
     if (name === Symbol.toStringTag) this.transaction.giveUp(null)
     if (!(name in this.base)) return undefined
+    if (name === 'size') return this.#size
+    const code = this.#imitate(name)
+    return code === null ? Reflect.get(this.base, name) : this.method(code)
+  }
+
+  #imitate(name: Key): ((...all: never[]) => unknown) | null {
     switch (name) {
-      case 'size':
-        return this.#size
       case 'has':
         return (key: unknown) => this.#has(key)
       case 'get':
@@ -37,14 +41,14 @@ export class CollectionDraft extends Draft<Collection> {
       case 'entries':
         return () => this.#iterate((key) => [key, this.#read(key)])
       case Symbol.iterator:
-        return this.get(_, this.#isMap ? 'entries' : 'keys')
+        return this.#imitate(this.#isMap ? 'entries' : 'keys')
       case 'forEach':
         return (visit: (...all: unknown[]) => void, self?: unknown) => {
           for (const key of this.#iterate((each) => each))
             visit.call(self, this.#read(key), key, this.view)
         }
       default:
-        if (this.#isMap || name in Object.prototype) return Reflect.get(this.base, name)
+        if (this.#isMap || name in Object.prototype) return null
         // `union` and the other Set operations of newer engines, which change nothing.
         return (other: unknown) =>
           Reflect.apply(Reflect.get(Set.prototype, name), new Set(this.view as Set<unknown>), [

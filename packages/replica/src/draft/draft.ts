@@ -100,6 +100,14 @@ export abstract class Draft<Base extends object = object> implements ProxyHandle
     return this.transaction.giveUp(this)
   }
 
+  /** Wraps a method of the view. Only a copy of the state can apply it to another object. */
+  protected method(code: (...all: never[]) => unknown): unknown {
+    const { view, transaction } = this
+    return function (this: unknown, ...all: never[]) {
+      return this === view ? code(...all) : transaction.giveUp(null)
+    }
+  }
+
   protected change(): Map<unknown, unknown> {
     if (this.written === null) this.transaction.changed.push(this)
     this.#current = null
