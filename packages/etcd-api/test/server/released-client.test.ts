@@ -42,25 +42,26 @@ test("reports a rejected watch as CANCELLED with the server's reason", async () 
   })
 })
 
-test('ignores extra properties in options and key ranges', async () => {
+test('ignores extra properties in options', async () => {
   const own = { from: 'q', limit: 1, ttl: 60, revision: 0, metadata: {} }
   await using lease = await client.lease(own.ttl, own)
-  const events = client.watch(own, own)[Symbol.asyncIterator]()
+  const events = client.watch({ from: 'q' }, own)[Symbol.asyncIterator]()
   const first = events.next()
   await client.put('q', '', { ...own, lease: lease.id })
   expect((await first).value.pair.keyText).toBe('q')
   await events.return?.()
-  expect((await client.range(own, own)).count).toBe(1)
+  expect((await client.range({ from: 'q' }, own)).count).toBe(1)
   expect(
     (await client.delete({ ...own, to: 'r' }, { ...own, limit: undefined } as never)).deleted,
   ).toBe(1)
 })
 
-test('a prefix takes precedence over from and to in a read, and a delete rejects the combination', async () => {
-  const keys = { prefix: 'p/', from: 'z' }
-  await client.put('p/1', 'first')
-  expect((await client.get(keys as never))?.text).toBe('first')
-  await expect(client.delete(keys)).rejects.toThrow(TypeError)
+test.each([
+  { prefix: 'p/', to: 'p/2' },
+  { from: 'a', end: 'b' },
+])('a read and a delete reject the key range %j', async (keys) => {
+  await expect(async () => client.range(keys as never)).rejects.toThrow(TypeError)
+  await expect(async () => client.delete(keys as never)).rejects.toThrow(TypeError)
 })
 
 test('a read rejects an undefined upper bound', async () => {

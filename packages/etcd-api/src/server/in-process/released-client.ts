@@ -6,7 +6,6 @@ import {
   type CallOptions,
   ClientError,
   type ClientOptions,
-  type Keys,
   type RangeOptions,
   type WatchedEvent,
 } from '@coracle/etcd-client'
@@ -26,7 +25,7 @@ export function releasedClient(
 ): InProcessClient {
   const client = connect(ONE_MEMBER)
   const range: InProcessClient['range'] = (keys, options) =>
-    client.range(toReadKeys(keys), stripRejectedOptions(withWholeLimit(options)))
+    client.range(keys, stripRejectedOptions(withWholeLimit(options)))
   return {
     ...client,
     call: (method, request, options) => client.call(method, request, stripRejectedOptions(options)),
@@ -38,7 +37,7 @@ export function releasedClient(
     lease: (ttl, options) => client.lease(truncated(ttl), stripRejectedOptions(options)),
     watch: (keys, options) =>
       canceledIfRejected(
-        client.watch(toReadKeys(keys), {
+        client.watch(keys, {
           ...stripRejectedOptions(options),
           startRevision: options?.startRevision ?? 0,
         }),
@@ -54,23 +53,6 @@ function stripRejectedOptions<Options extends CallOptions>(options?: Options): O
   const given = Object.entries(options ?? {})
   const kept = given.filter(([name]) => !MISTAKEN_OPTIONS.has(name))
   return kept.length === given.length ? options : (Object.fromEntries(kept) as Options)
-}
-
-/**
- * Removes unknown properties from a key range. Older code may pass the same object as both the
- * range and the options, as in `range(query, query)`.
- */
-function toReadKeys(keys: Keys): Keys {
-  if (typeof keys !== 'object' || keys === null || 'prefix' in keys || !('from' in keys))
-    return prefixFirst(keys)
-  return 'to' in keys ? { from: keys.from, to: keys.to } : { from: keys.from }
-}
-
-/** Drops `from` and `to` from a key range that also has a `prefix`. */
-function prefixFirst(keys: Keys): Keys {
-  return typeof keys === 'object' && keys !== null && 'prefix' in keys
-    ? { prefix: keys.prefix }
-    : keys
 }
 
 function withWholeLimit(options?: RangeOptions): RangeOptions | undefined {
