@@ -18,13 +18,15 @@ interface Parts {
 }
 
 /**
- * Rejects if the member requires authentication, and its cluster has never had it enabled. Call it
+ * Rejects if the member requires authentication, and its cluster has it disabled. Call it
  * before listening for clients, because a member serves them as soon as it has caught up with a leader.
  * Needs no quorum if the member's own data has authentication enabled.
  */
 export async function checkAuthEnabled(config: ServerConfig, parts: Parts): Promise<void> {
   const { node, stateMachine, signal } = parts
-  if (!config.requiresAuth || isPasswordOrigin(config.origin) || stateMachine.auth.enabled) return
+  // A joining member answers probes while it receives the data of a cluster that began with a password.
+  if (!config.requiresAuth || (isPasswordOrigin(config.origin) && node.status().lastIndex === 0))
+    return
   await awaitReplay(node, signal ? { signal } : {})
   if (!stateMachine.auth.enabled) await catchUp(config, parts)
   const failure = findAuthFailure(config, stateMachine)

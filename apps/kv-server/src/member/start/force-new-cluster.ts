@@ -62,7 +62,9 @@ function raiseRevision(state: KvStateMachine, id: string, bump: number | undefin
     // This also replays the log into `state`.
     const commands = await bumpRevision({ by: bump ?? REVISION_BUMP })(data)
     // The flag of a single member is often left set, and must not discard the history at each start.
-    const wasAlone = state.members().every((member) => member.id === id)
+    // A restored member has no records until it has reached a quorum.
+    const records = state.members()
+    const wasAlone = records.length === 1 && records[0]?.id === id
     // A migration needs the revisions of its source, and has accepted no writes.
     if (bump === undefined && (wasAlone || isFollowing(state))) return []
     // The commands delete all records, but these still hold.

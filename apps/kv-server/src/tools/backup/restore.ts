@@ -108,14 +108,19 @@ async function toSnapshot(
   const { revision } = state.toFirstContents(flags)
   bar[Symbol.dispose]()
   reportMoment(state)
-  await writeFile(partial, state.snapshot(flags), { mode: 0o600, flush: true })
+  await writeFile(partial, state.snapshot({ bumpRevision: flags.bumpRevision }), {
+    mode: 0o600,
+    flush: true,
+  })
   // Check again that the output path does not exist. The restore may have taken minutes, and
   // `rename` overwrites its destination.
   checkMissing(path)
   await retryWhileBusy(() => rename(partial, file))
   await syncDirectory(directory)
   bar[Symbol.dispose]()
-  printError(`wrote ${path}; a cluster restored from it resumes at revision ${revision}`)
+  printError(
+    `wrote ${path} at revision ${revision}; to keep that revision, restore it with --bump-revision=0`,
+  )
 }
 
 function checkMissing(path: string): void {

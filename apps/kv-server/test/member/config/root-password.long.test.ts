@@ -215,8 +215,10 @@ test('a member with a password exits whenever authentication is disabled', async
   await member.restart(withPassword())
   await using root = asRoot(member)
   await root.auth.disable()
-  await member.kill()
+  await member.stop()
+  member.log.length = 0
   await expect(member.restart(withPassword())).rejects.toThrow(DISABLED)
+  expect(member.log.filter(({ text }) => text.includes('started member'))).toEqual([])
   await member.restart()
   await member.client.put('key', 'open on purpose')
 })

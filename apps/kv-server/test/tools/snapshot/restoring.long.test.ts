@@ -117,6 +117,18 @@ test('--force-new-cluster starts a one-member cluster from a restored snapshot',
 })
 
 describe('restore with member names and URLs', () => {
+  test('forcing a member that has never reached a quorum skips the revisions of the others', async () => {
+    await using cluster = await planned(3)
+    const [member] = cluster.members as [TestMember]
+    const initial = /^--(?:name|initial-cluster|initial-advertise-peer-urls)=/
+    restore(restoredOf(member), ...member.flags.filter((flag) => initial.test(flag)))
+    const flags = [`--data-dir=${restoredOf(member)}`]
+    await member.start({ flags }).logged(({ text }) => text.includes('started member'))
+    await member.kill()
+    await member.restart({ flags: [...flags, '--force-new-cluster'] })
+    expect((await member.client.range('kept/a')).revision).toBeGreaterThan(2_000_000_000)
+  })
+
   test('members start with the name and URL flags from the etcd guide', async () => {
     await using cluster = await planned(3)
     const initial = /^--(?:name|initial-cluster|initial-advertise-peer-urls)=/
