@@ -8,7 +8,8 @@ export function checkLocal(addresses: readonly string[]): void {
   throw new TypeError(
     `listenClients has ${exposed}, which is not a loopback address, and authentication is disabled, so anyone on the ` +
       'network could read and change all data: listen on loopback until you have called client.auth.enable(), ' +
-      'or pass insecureClients: true if you trust the network',
+      'or pass insecureClients: true if you trust the network. If it was enabled while this member was down, ' +
+      'start once with waitForMajority: true',
   )
 }
 
