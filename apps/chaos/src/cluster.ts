@@ -38,7 +38,9 @@ export async function withSingleMember<Result>(
   use: (client: EtcdClient) => Promise<Result>,
 ): Promise<Result> {
   const plan = await planMember(directory, { name: 'single' })
-  if (backup !== undefined) await restore(backup, flagsOf({ members: [plan] }, plan))
+  // Callers read at the snapshot's revision, which a bump would compact.
+  if (backup !== undefined)
+    await restore(backup, [...flagsOf({ members: [plan] }, plan), '--bump-revision=0'])
   try {
     await using member = await startSingleMember(coracle(), plan)
     await using client = connect([member.url])
