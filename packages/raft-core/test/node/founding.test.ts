@@ -86,7 +86,9 @@ describe.each([
       { code: 'RECOVERY_REFUSED', message: expect.stringContaining('This one has no data') },
       { reason: 'lost-log', message: expect.stringMatching(/replaceMember.*never joined/) },
     ])
-    expect((await Promise.all(errors)).join()).not.toContain('clearRejection')
+    expect((await Promise.all(errors)).join()).toMatch(
+      /^(?!.*pass clearRejection).*clearRejection cannot help/,
+    )
   })
 })
 

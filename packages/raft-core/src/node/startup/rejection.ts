@@ -48,6 +48,8 @@ export const NODE_ADVICE: RejectionAdvice = {
   override: (token) => `clearRejection: '${token}'`,
 }
 
+const NO_OVERRIDE = 'clearRejection cannot help, because every leader rejects a voter without data'
+
 const IS_COPY = 'this data is a copy, because its member was found running at another address'
 const ACCEPTS_LOSS = 'and you accept the loss of acknowledged writes'
 
@@ -139,9 +141,9 @@ export class RejectionRecord {
   #describe(cause: RejectionCause, hardState: HardState): string {
     const advice = this.#advice
     const nextStep = `The data is marked as rejected, so every start fails. ${advice[cause]}`
-    // An override would not help, because every leader rejects a voter without data (see founding.ts).
+    // See rule 3 in founding.ts.
     if (cause === 'lost-log' && isEmpty(hardState) && !this.#trustsEmptyStorage)
-      return `${nextStep}. An initial member that has never joined must be replaced too`
+      return `${nextStep}. An initial member that has never joined must be replaced too. ${NO_OVERRIDE}`
     const exception =
       cause === 'copy' ? advice.copyException : `If there is no other way, ${ACCEPTS_LOSS}`
     return `${nextStep}. ${exception}, pass ${advice.override(this.#tokenOf(hardState))}`
