@@ -376,21 +376,24 @@ describe('a sole initial member that starts empty after its cluster has grown', 
     await expectToKeepServing(world)
   })
 
-  test('stops if its cluster has begun with a snapshot instead of a first entry', async () => {
-    await using world = await grow('b', 'c')
-    const disk = new Disk()
-    const position = { term: 1, index: 1 }
-    disk.append({
-      reset: position,
-      entries: [],
-      hardState: { term: 1, votedFor: null, commitIndex: 1 },
-    })
-    disk.snapshot = { meta: { position, ...alone, membershipIndex: 0 }, bytes: text('[]') }
-    await world.start('a', {}, disk)
-    world.heal()
-    await world.tick(40)
-    expect(await world.at('a').node.stopped).toMatchObject(FOUNDED_AGAIN)
-  })
+  test.each([1, 1_000_004])(
+    'stops in term %i if its cluster has begun with a snapshot',
+    async (term) => {
+      await using world = await grow('b', 'c')
+      const disk = new Disk()
+      const position = { term: 1, index: 1 }
+      disk.append({
+        reset: position,
+        entries: [],
+        hardState: { term, votedFor: null, commitIndex: 1 },
+      })
+      disk.snapshot = { meta: { position, ...alone, membershipIndex: 0 }, bytes: text('[]') }
+      await world.start('a', {}, disk)
+      world.heal()
+      await world.tick(40)
+      expect(await world.at('a').node.stopped).toMatchObject(FOUNDED_AGAIN)
+    },
+  )
 
   test('is not stopped if it was restored from a backup', async () => {
     await using world = await grow('b', 'c')
