@@ -13,7 +13,8 @@ const ALL = ['a', 'b', 'c', 'd', 'e']
 async function started(size: number, strictReconfigCheck = true): Promise<RealCluster> {
   const cluster = await startRealCluster(
     { cluster: { id: 1n, strictReconfigCheck, maxLearners: 3 } },
-    { ids: ALL.slice(0, size) },
+    // As in the server, which adds voters directly.
+    { ids: ALL.slice(0, size), trustsEmptyStorage: true },
   )
   for (const { id, node } of cluster.members)
     await node.propose(

@@ -40,7 +40,7 @@ export interface RealCluster extends AsyncDisposable {
 /** The ids of the initial members, and options for their Raft nodes. */
 export interface InitialCluster extends Pick<
   StartOptions<KvResult>,
-  'snapshotEntries' | 'keepEntries' | 'electionTicks'
+  'snapshotEntries' | 'keepEntries' | 'electionTicks' | 'trustsEmptyStorage'
 > {
   readonly ids?: readonly string[]
 }
