@@ -18,7 +18,7 @@ import { writeSample } from './sample.ts'
 const { open, openToEdit } = useBrowser()
 let cluster: TestCluster
 beforeAll(async () => {
-  cluster = await startCluster({ flags: ['--bcrypt-cost=4'] })
+  cluster = await startCluster({ flags: ['--bcrypt-cost=4', '--browser-hosts=console.test'] })
 })
 afterAll(() => cluster[Symbol.asyncDispose]())
 
