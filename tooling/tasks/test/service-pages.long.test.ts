@@ -221,6 +221,7 @@ test.each([
         ARCHIVE: 'archive',
         PORT: `${web[at]}`,
         CLIENTS: `127.0.0.1:${clients[at]}`,
+        ADMIN_PORT: `${clients[at]}`,
       },
     })
     const bootstrap = (at: number) =>
