@@ -215,6 +215,10 @@ test('a member with a password exits whenever authentication is disabled', async
   await member.restart(withPassword())
   await using root = asRoot(member)
   await root.auth.disable()
+  await member.kill()
+  await expect(member.restart(withPassword())).rejects.toThrow(DISABLED)
+  // After a clean stop, the member's own log shows the change, so it exits before it listens.
+  await member.restart()
   await member.stop()
   member.log.length = 0
   await expect(member.restart(withPassword())).rejects.toThrow(DISABLED)
