@@ -16,7 +16,7 @@ export {
   type LeaseDeadlines,
   type TimedLease,
 } from './maintenance/lease-deadlines.ts'
-export { leaseExpiry, MAX_LEASE_TTL, minLeaseTtl } from './maintenance/lease-expiry.ts'
+export { leaseExpiry, MAX_LEASE_TTL, MAX_LEASES, minLeaseTtl } from './maintenance/lease-expiry.ts'
 export { exceedsQuota, LEASE_COST_BYTES, putCost } from './maintenance/quota.ts'
 export { encodeCheckedTerm } from './recovery/checked-term.ts'
 export { raiseRevision } from './recovery/raise-revision.ts'

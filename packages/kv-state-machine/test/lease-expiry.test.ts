@@ -64,6 +64,17 @@ function countOf(cluster: FakeCluster, type: KvCommand['type']): number {
 }
 
 describe('lease expiry', () => {
+  test('many due checkpoints do not delay an expiry, and are all proposed', async () => {
+    using cluster = await startCluster(['a'])
+    for (let id = 2; id <= 10_001; id++) grant(cluster, id, 20)
+    grant(cluster, 1, 11)
+    await cluster.pass(11_000 + CHECK_MS)
+    expect(exists(cluster, 1)).toBe(false)
+    await cluster.pass(2_000)
+    expect(checkpoints(cluster).flat()).toHaveLength(10_001)
+    expect(Math.max(...checkpoints(cluster).map(({ length }) => length))).toBe(1_000)
+  })
+
   test('a lease expires when its TTL has passed, and not earlier', async () => {
     using cluster = await startCluster()
     grant(cluster, 1, 10)

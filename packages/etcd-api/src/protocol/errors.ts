@@ -19,6 +19,11 @@ export function malformed(reason: unknown): EtcdError {
   return refusal(Code.INTERNAL, `grpc: error unmarshalling request: ${detail}`)
 }
 
+export const tooManyLeases: EtcdError = refusal(
+  Code.RESOURCE_EXHAUSTED,
+  'etcdserver: too many leases; revoke some, or attach several keys to one lease',
+)
+
 const KV_ERRORS: Record<KvErrorCode, EtcdError> = {
   COMPACTED: etcd.compacted,
   CORRUPT: etcd.corrupt,

@@ -20,8 +20,8 @@ import type {
  * clock. Methods must not throw.
  */
 export interface LeaseObserver {
-  /** Called when a lease is granted or renewed, which resets its TTL. */
-  renewed(lease: Lease): void
+  /** Called when a lease is granted (`isNew`) or renewed, which resets its TTL. */
+  renewed(lease: Lease, isNew: boolean): void
   /** Called when the leader checkpoints a lease's remaining TTL. */
   checkpointed(lease: Lease): void
   ended(id: bigint): void
@@ -35,7 +35,7 @@ export function grantLease(
   observer: LeaseObserver,
 ): LeaseGrantResult | KvFailure {
   if (store.leases.has(id)) return failure('LEASE_EXISTS')
-  observer.renewed(store.leases.grant(id, ttl))
+  observer.renewed(store.leases.grant(id, ttl), true)
   return { type: 'lease-grant', revision: store.readRevision }
 }
 
@@ -69,7 +69,7 @@ export function renewLeases(
   const ttls = ids.map((id) => {
     const lease = store.leases.renew(id)
     if (lease === null) return 0
-    observer.renewed(lease)
+    observer.renewed(lease, false)
     return lease.ttl
   })
   return { type: 'lease-renew', ttls, revision: store.readRevision }
@@ -101,8 +101,9 @@ export class LeaseObservers implements LeaseObserver {
     }
   }
 
-  renewed(lease: Lease): void {
-    for (const observer of this.#observers) catchRejection(observer.renewed(lease), this.#warn)
+  renewed(lease: Lease, isNew: boolean): void {
+    for (const observer of this.#observers)
+      catchRejection(observer.renewed(lease, isNew), this.#warn)
   }
 
   checkpointed(lease: Lease): void {

@@ -37,6 +37,8 @@ export interface TxnReading extends Omit<TxnResult, 'results'> {
 export interface CooperativeKvStateMachine extends StateMachine<KvResult> {
   range(request: RangeInit, cancellable?: Cancellable): MaybePromise<RangeReading | KvFailure>
   readTxn(request: TxnInit, cancellable?: Cancellable): MaybePromise<TxnReading | KvFailure>
+  /** The keys that are attached to a lease at the time of the call, in order. */
+  keysOfLease(id: bigint): MaybePromise<readonly Uint8Array[]>
   hash(cancellable?: Cancellable): MaybePromise<number>
   hashKv(revision: number, cancellable?: Cancellable): MaybePromise<KvHash | KvFailure>
   /**
@@ -84,8 +86,9 @@ export interface CooperativeKvStateMachine extends StateMachine<KvResult> {
 
 /** State machine operations, expressed as schedulable tasks. */
 export interface StateMachineTasks {
-  /** Returns the total number of key changes applied so far. */
-  changes(): number
+  /** Returns a counter of the keys that commands have changed or visited. */
+  progress(): number
+  keysOfLease(id: bigint): IoTask<Uint8Array[]>
   apply(command: Command): KvResult | IoTask<KvResult>
   range(request: RangeInit, call: Cancellable | undefined): IoTask<RangeReading | KvFailure>
   readTxn(request: TxnInit, call: Cancellable | undefined): IoTask<TxnReading | KvFailure>
@@ -122,6 +125,7 @@ export function cooperative(
     inspect: () => work.inspect(),
     range: (request, cancellable) => run(work.range(request, cancellable), cancellable),
     readTxn: (request, cancellable) => run(work.readTxn(request, cancellable), cancellable),
+    keysOfLease: (id) => run(work.keysOfLease(id)),
     lookUp: (lookup) => scheduler.run(work.lookUp(lookup)),
     lookUpText: (lookup) => scheduler.run(work.lookUpText(lookup)),
     lookUpKeys: (lookup) => work.lookUpKeys(lookup),
@@ -137,10 +141,10 @@ export function cooperative(
     commands: readonly Command[],
     results: KvResult[],
   ): MaybePromise<readonly KvResult[]> {
-    const changes = work.changes()
+    const progress = work.progress()
     for (let at = first; at < commands.length; at++) {
       // Yield periodically, because many small commands can also block the event loop.
-      if (work.changes() - changes >= BATCH_SIZE)
+      if (Math.max(work.progress() - progress, at - first) >= BATCH_SIZE)
         return Promise.resolve(scheduler.run(pause())).then(() => applyFrom(at, commands, results))
       const outcome = work.apply(commands[at] as Command)
       const result = 'type' in outcome ? outcome : scheduler.run(outcome)

@@ -1,4 +1,5 @@
 /** A priority queue of ids ordered by due time, with support for updates and removal. */
+import { LeaseMap } from '../engine/index/lease-map.ts'
 
 export interface DueQueue {
   readonly size: number
@@ -24,7 +25,7 @@ interface Item {
  */
 class Heap implements DueQueue {
   #items: Item[] = []
-  readonly #current = new Map<bigint, Item>()
+  readonly #current = new LeaseMap<Item>()
 
   get size(): number {
     return this.#current.size
@@ -62,7 +63,7 @@ class Heap implements DueQueue {
   #removeStale(): void {
     if (this.#items.length <= 2 * this.#current.size + 64) return
     // A sorted array is a valid min-heap.
-    this.#items = [...this.#current.values()].sort((a, b) => a.due - b.due)
+    this.#items = this.#current.values().sort((a, b) => a.due - b.due)
   }
 
   #removeFirst(): void {

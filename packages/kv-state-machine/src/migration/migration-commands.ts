@@ -67,7 +67,7 @@ function* transition(
   // Renew the copied leases, because clients may have renewed them on the source cluster just
   // before it was shut down.
   if (phase === 'finished') {
-    const held = [...store.leases.all()].filter((lease) => isLeaseHeld(before, lease))
+    const held = store.leases.byId.values().filter((lease) => isLeaseHeld(before, lease))
     yield* forEach(yield* inOrder(held), ({ id }) => {
       renewLeases(store, { ids: [id] }, leaseObserver)
     })
@@ -114,7 +114,7 @@ function copyLease(
   if (known !== null && !isLeaseHeld(migration, known)) return
   const renewal =
     migration.phase === 'switched' ? migration.copiedRenewal : store.leases.nextRenewal()
-  leaseObserver.renewed(store.leases.grant(id, ttl, renewal))
+  leaseObserver.renewed(store.leases.grant(id, ttl, renewal), known === null)
 }
 
 function removeLease(

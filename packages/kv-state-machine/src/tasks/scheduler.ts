@@ -37,6 +37,11 @@ const BATCHES_PER_SLICE = 50
 /** A scheduler that runs each task to completion without yielding. */
 export const synchronous: IoScheduler = { run: finish }
 
+/** Runs one batch of a task now, and one in each later iteration. Nothing waits for its end. */
+export function runInBackground(loop: EventLoop, task: Task<void>): void {
+  if (task.next().done !== true) loop.schedule(() => runInBackground(loop, task))
+}
+
 export function taskScheduler(loop: EventLoop): IoScheduler {
   /**
    * The run queue. Each function runs one batch of a task, and returns true if the task has more

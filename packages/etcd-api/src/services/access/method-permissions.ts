@@ -240,7 +240,7 @@ function allLeases(
 ): AuthErrorCode | null {
   const refusal = access.user()
   if (refusal !== null || access.root() === null) return refusal
-  for (const { id } of stateMachine.leases()) {
+  for (const id of stateMachine.currentLeases.keys()) {
     const hidden = access.keysOfLease(id, 'read')
     if (hidden !== null) return hidden
   }

@@ -17,25 +17,16 @@ export function leaseMetrics(
     help: 'TTLs of granted leases, in seconds.',
   }
   const ttls = histogram(registry, ttl, doubling(1, 24))
-  let known = new Set(stateMachine.leases().map(({ id }) => id))
   const stop = stateMachine.followLeases({
-    renewed(lease) {
-      if (known.has(lease.id)) {
-        counts.renewed += 1
-        return
-      }
-      known.add(lease.id)
-      counts.granted += 1
-      ttls.observe(lease.ttl)
+    renewed(lease, isNew) {
+      counts[isNew ? 'granted' : 'renewed'] += 1
+      if (isNew) ttls.observe(lease.ttl)
     },
-    ended(id) {
-      known.delete(id)
+    ended() {
       counts.revoked += 1
     },
     checkpointed() {},
-    restored() {
-      known = new Set(stateMachine.leases().map(({ id }) => id))
-    },
+    restored() {},
   })
   for (const name of ['granted', 'renewed', 'revoked'] as const)
     counter(

@@ -1,13 +1,14 @@
 /** The etcdserverpb.Lease service, which grants, revokes, renews and queries leases. */
 import { fromBigInt, type Init, toBigInt, toSafeInteger } from '@coracle/etcd-protocol'
 import type * as wire from '@coracle/etcd-protocol/wire'
-import { encodeCommand, isLeaseHeld, migrationOf } from '@coracle/kv-state-machine'
+import { encodeCommand, isLeaseHeld, migrationOf, taskScheduler } from '@coracle/kv-state-machine'
 import {
   leaseDeadlines,
   type LeaseDeadlines,
   LEASE_COST_BYTES,
   leaseExpiry,
   MAX_LEASE_TTL,
+  MAX_LEASES,
   minLeaseTtl,
   type TimedLease,
 } from '@coracle/kv-state-machine/maintenance'
@@ -43,7 +44,7 @@ export function leaseService(context: ServiceContext): LeaseService {
       LeaseRevoke: unary(revoke(context)),
       LeaseKeepAlive: duplex(keepAlive(context, batches)),
       LeaseTimeToLive: unary(timeToLive(context, deadlines)),
-      LeaseLeases: unary(() => leases(context, deadlines)),
+      LeaseLeases: unary(leases(context, deadlines)),
     },
     get expired() {
       return expiry.expired
@@ -58,7 +59,7 @@ export function leaseService(context: ServiceContext): LeaseService {
 
 /** Handles LeaseGrant. As in etcd, a TTL below the minimum is increased to the minimum. */
 function grant(context: ServiceContext, ids: LeaseIds) {
-  const { electionTimeoutMs } = context.options
+  const { electionTimeoutMs, stateMachine } = context.options
   const backendQuota = quota(context)
   const minTtl = minLeaseTtl(electionTimeoutMs)
   return async (
@@ -67,6 +68,7 @@ function grant(context: ServiceContext, ids: LeaseIds) {
   ): Promise<Init<wire.LeaseGrantResponse>> => {
     checkWritable(context, call)
     backendQuota.check(LEASE_COST_BYTES)
+    if (stateMachine.currentLeases.size >= MAX_LEASES) throw errors.tooManyLeases
     const requestedTtl = toSafeInteger(request.TTL)
     if (requestedTtl > MAX_LEASE_TTL) throw errors.leaseTtlTooLarge
     const ttl = Math.max(requestedTtl, minTtl)
@@ -131,7 +133,8 @@ function keepAlive(context: ServiceContext, batches: KeepAliveBatches) {
 }
 
 function timeToLive(context: ServiceContext, deadlines: LeaseDeadlines) {
-  const { stateMachine } = context.options
+  const { stateMachine, environment } = context.options
+  const store = stateMachine.cooperative(environment)
   return async (
     request: wire.LeaseTimeToLiveRequest,
     call: Cancellable,
@@ -141,8 +144,8 @@ function timeToLive(context: ServiceContext, deadlines: LeaseDeadlines) {
     const header = context.header(stateMachine.revision)
     const timed = deadlines.get(id)
     if (timed === null) return { header, ID: request.ID, TTL: -1, grantedTTL: 0, keys: [] }
-    const keys = request.keys ? stateMachine.keysOfLease(id) : []
     const TTL = remainingSeconds(context, timed)
+    const keys = request.keys ? await store.keysOfLease(id) : []
     return { header, ID: request.ID, TTL, grantedTTL: timed.lease.ttl, keys }
   }
 }
@@ -158,11 +161,11 @@ function remainingSeconds(context: ServiceContext, { lease, deadline }: TimedLea
 }
 
 /** Lists leases from local state, ordered by deadline. Not linearizable. */
-function leases(
-  context: ServiceContext,
-  deadlines: LeaseDeadlines,
-): Init<wire.LeaseLeasesResponse> {
-  const header = context.header(context.options.stateMachine.revision)
-  const timed = [...deadlines.all()].sort((a, b) => a.deadline - b.deadline)
-  return { header, leases: timed.map(({ lease }) => ({ ID: fromBigInt(lease.id) })) }
+function leases(context: ServiceContext, deadlines: LeaseDeadlines) {
+  const { stateMachine, environment } = context.options
+  const scheduler = taskScheduler(environment)
+  return async (): Promise<Init<wire.LeaseLeasesResponse>> => {
+    const header = context.header(stateMachine.revision)
+    return { header, leases: await scheduler.run(deadlines.list((id) => ({ ID: fromBigInt(id) }))) }
+  }
 }

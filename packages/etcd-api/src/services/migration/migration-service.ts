@@ -66,7 +66,7 @@ async function renewCopies(context: ServiceContext, epoch: number, call: Call): 
   await context.readBarrier(call)
   const migration = migrationOf(stateMachine)
   if (migration.phase !== 'switched') return
-  const held = stateMachine.leases().filter((lease) => isLeaseHeld(migration, lease))
+  const held = stateMachine.currentLeases.values().filter((lease) => isLeaseHeld(migration, lease))
   const count = Math.min(RENEWALS_PER_ENTRY, Math.ceil(limits.maxRequestBytes / RENEWAL_BYTES))
   for (let at = 0; at < held.length && migrationOf(stateMachine).epoch === epoch; at += count) {
     const ids = held.slice(at, at + count).map(({ id }) => id)

@@ -1,8 +1,8 @@
 import { CodecError } from '@coracle/raft-core/codec'
-import { BATCH_SIZE } from '../../tasks/batch-size.ts'
 import { sortedIndexes } from '../../tasks/sorting.ts'
 import { mapped, type Task } from '../../tasks/task.ts'
 import type { Key } from '../key.ts'
+import { LeaseMap, type ReadonlyLeaseMap } from './lease-map.ts'
 
 /** Estimated memory usage per lease and per attached key. */
 const LEASE_BYTES = 200
@@ -37,8 +37,8 @@ export interface LeasesView {
  */
 export class Leases {
   /** Lease objects are immutable, so that snapshots can share them. */
-  readonly #leases = new Map<bigint, Lease>()
-  readonly #keys = new Map<bigint, Set<Key>>()
+  readonly #leases = new LeaseMap<Lease>()
+  readonly #keys = new LeaseMap<Set<Key>>()
   /** A counter that assigns a unique sequence number to each lease grant and renewal. */
   #renewals = 0
   #attachments = 0
@@ -61,8 +61,8 @@ export class Leases {
     return this.#leases.has(id)
   }
 
-  all(): Iterable<Lease> {
-    return this.#leases.values()
+  get byId(): ReadonlyLeaseMap<Lease> {
+    return this.#leases
   }
 
   /** Returns the keys attached to a lease, in no particular order. */
@@ -80,8 +80,7 @@ export class Leases {
 
   /** Returns a lease's keys in sorted order, so that all members modify them deterministically. */
   *keysInOrder(id: bigint): Task<Key[]> {
-    const keys: Key[] = []
-    for (const key of this.keysOf(id)) if (keys.push(key) % BATCH_SIZE === 0) yield
+    const keys = [...this.keysOf(id)]
     const order = yield* sortedIndexes(keys.length, (a, b) =>
       (keys[a] as Key) < (keys[b] as Key) ? -1 : 1,
     )
@@ -150,7 +149,7 @@ export class Leases {
   }
 
   freeze(): LeasesView {
-    return { renewals: this.#renewals, leases: [...this.#leases.values()] }
+    return { renewals: this.#renewals, leases: this.#leases.values() }
   }
 
   /** Restores the renewal counter from a snapshot. Keys are reattached as the store loads them. */
