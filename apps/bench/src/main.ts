@@ -11,6 +11,7 @@ import {
   benchObjects,
   benchScale,
 } from './etcd/bench.ts'
+import { FEATURES_BENCHES } from './features/bench.ts'
 import { benchBusyGroups } from './groups/busy.ts'
 import { benchIdleGroups } from './groups/idle.ts'
 import { benchRollingRestart } from './groups/rolling.ts'
@@ -37,6 +38,7 @@ const BENCHES: Readonly<Record<string, Bench>> = {
   node: benchInProcess,
   openraft: benchOpenraft,
   store: benchStore,
+  ...FEATURES_BENCHES,
   libraries: benchLibraries,
   'groups:busy': benchBusyGroups,
   'groups:idle': benchIdleGroups,

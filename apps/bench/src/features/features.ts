@@ -1,0 +1,183 @@
+/** The calls of a store and its node, each as a workload that grows with the number of keys. */
+import { randomBytes } from 'node:crypto'
+import { setTimeout as sleep } from 'node:timers/promises'
+import { encodeCommand, restoreKvStore, type RunningKvStore } from '@coracle/kv-state-machine'
+import { type Peer, recoverCluster } from '@coracle/raft-core'
+import { levelStorage } from '@coracle/storage-level'
+
+/** The member that makes the calls. Its store has `size` keys with the prefix `items/`. */
+export interface Caller {
+  readonly kv: RunningKvStore
+  readonly size: number
+  /** A directory that does not exist yet. */
+  readonly location: string
+  restart(): Promise<void>
+  /** Starts a node that is not a member yet. It runs in this process until the workload ends. */
+  startSpare(): Promise<Peer>
+}
+
+type Workload = () => Promise<unknown>
+/** Prepares a workload, which alone is measured. */
+type Feature = (caller: Caller) => Workload | Promise<Workload>
+
+const ITEMS = { prefix: 'items/' }
+const TXN_OPERATIONS = 1_000
+const VALUE = 'x'.repeat(100)
+
+const keyOf = (at: number, prefix = ITEMS.prefix): string => prefix + String(at).padStart(8, '0')
+const list = <Item>(length: number, make: (at: number) => Item): Item[] =>
+  Array.from({ length }, (_, at) => make(at))
+
+async function repeat(count: number, inFlight: number, call: (at: number) => Promise<unknown>) {
+  let next = 0
+  const lane = async (): Promise<void> => {
+    while (next < count) await call(next++)
+  }
+  await Promise.all(list(inFlight, lane))
+}
+
+export function fill(kv: RunningKvStore, count: number, prefix?: string, lease?: bigint) {
+  const put = (at: number) => ({ put: keyOf(at, prefix), value: VALUE, lease })
+  return repeat(count / TXN_OPERATIONS, 2, (txn) =>
+    kv.txn({ success: list(TXN_OPERATIONS, (at) => put(txn * TXN_OPERATIONS + at)) }),
+  )
+}
+
+async function take(items: AsyncIterable<unknown>, count = Infinity): Promise<void> {
+  let left = count
+  for await (const _ of items) if (--left <= 0) return
+}
+
+/** Divides the keys of a prefix into as many ranges as a transaction can have. */
+function slices(size: number, prefix?: string): { from: string; to: string }[] {
+  const bound = (at: number): string => keyOf(Math.floor((at * size) / TXN_OPERATIONS), prefix)
+  return list(TXN_OPERATIONS, (at) => ({ from: bound(at), to: bound(at + 1) }))
+}
+
+/** A feature that needs no preparation. */
+const plain =
+  (workload: (caller: Caller) => Promise<unknown>): Feature =>
+  (caller) =>
+  () =>
+    workload(caller)
+
+/** A feature that needs more keys, which it deletes. */
+const withKeys =
+  (prefix: string, workload: (caller: Caller) => Promise<unknown>): Feature =>
+  (caller) =>
+    fill(caller.kv, caller.size, prefix).then(() => () => workload(caller))
+
+/**
+ * In this order, because later features compact the history and leave leases behind. Only the leader
+ * can call those whose names begin with `leader:`.
+ */
+export const FEATURES: Readonly<Record<string, Feature>> = {
+  'put, n/10 in flight': plain(({ kv, size }) =>
+    repeat(size / 10, size / 10, (at) => kv.put(keyOf(at), VALUE)),
+  ),
+  'put of 1 MB, n/10,000 times': plain(({ kv, size }) =>
+    repeat(size / 10_000, 8, () => kv.put('large', randomBytes(1e6))),
+  ),
+  'get, n/10 in flight': plain(({ kv, size }) =>
+    repeat(size / 10, size / 10, (at) => kv.get(keyOf(at))),
+  ),
+  range: plain(({ kv }) => kv.range(ITEMS)),
+  'range of 1,000 keys, n/1,000 in flight': plain(({ kv, size }) =>
+    repeat(size / 1_000, size / 1_000, (at) =>
+      kv.range(ITEMS, { after: keyOf(at * 1_000), limit: 1_000 }),
+    ),
+  ),
+  'range, descending at an old revision': async ({ kv }) => {
+    const { revision } = await kv.put('old', '')
+    await fill(kv, TXN_OPERATIONS)
+    return () => kv.range(ITEMS, { order: 'descending', revision })
+  },
+  'txn of 1,000 ranges': plain(({ kv, size }) =>
+    kv.txn({ success: slices(size).map((get) => ({ get })) }),
+  ),
+  'txn of 1,000 keys, n/1,000 in flight': plain(({ kv, size }) => {
+    const get = { from: keyOf(0), to: keyOf(1_000) }
+    return repeat(size / 1_000, size / 1_000, () =>
+      kv.txn({ success: [{ put: 'flag', value: '' }, { get }] }),
+    )
+  }),
+  'watch of the history': plain(({ kv, size }) =>
+    take(kv.watch(ITEMS, { startRevision: 1 }), size),
+  ),
+  'watch, n/20 watchers of one key each': plain(({ kv, size }) =>
+    Promise.all([...list(size / 20, (at) => take(kv.watch(keyOf(at)), 1)), fill(kv, size / 20)]),
+  ),
+  'watchBatches, n/400 watchers of 1,000 puts': plain(({ kv, size }) =>
+    Promise.all([
+      ...list(size / 400, () => take(kv.watchBatches(ITEMS), 2)),
+      fill(kv, TXN_OPERATIONS),
+    ]),
+  ),
+  mirror: plain(async ({ kv }) => (await kv.mirror(ITEMS)).close()),
+  'mirror, n/100 callers of reached': async ({ kv, size }) => {
+    const mirror = await kv.mirror({ prefix: 'mirrored/' })
+    const write = async (at: number): Promise<void> =>
+      mirror.reached((await kv.put(keyOf(at, 'mirrored/'), '')).revision)
+    return () => repeat(size / 100, size / 100, write).finally(() => mirror.close())
+  },
+  'delete, with a mirror': async ({ kv, size }) => {
+    await fill(kv, size, 'a/')
+    const mirror = await kv.mirror({ prefix: 'a/' })
+    return async () => {
+      await mirror.reached((await kv.delete({ prefix: 'a/' })).revision)
+      await mirror.close()
+    }
+  },
+  'txn of 1,000 deletes': withKeys('b/', ({ kv, size }) =>
+    kv.txn({ success: slices(size, 'b/').map((keys) => ({ delete: keys })) }),
+  ),
+  'revoke a lease of n keys': async ({ kv, size }) => {
+    const { id } = await kv.leases.grant(3_600)
+    await fill(kv, size, 'c/', id)
+    return () => kv.leases.revoke(id)
+  },
+  compact: plain(async ({ kv }) => {
+    const { revision } = await kv.put('compacted', '')
+    await kv.node.propose(encodeCommand({ type: 'compact', request: { revision } }))
+  }),
+  'lease, n/100 that renew themselves': plain(async ({ kv, size }) => {
+    const leases = await Promise.all(list(size / 100, () => kv.lease(1)))
+    await sleep(500 * (leases[0]?.ttl ?? 0))
+    await Promise.all(leases.map((lease) => lease.close()))
+  }),
+  'grant n leases': plain(({ kv, size }) => repeat(size, 1_000, () => kv.leases.grant(3_600))),
+  'read, n/10 in flight': plain(({ kv, size }) =>
+    repeat(size / 10, size / 10, () => kv.node.read()),
+  ),
+  'status, metrics and reconfigure, n/100 times': plain(({ kv, size }) =>
+    repeat(size / 100, 1, async () => {
+      await Promise.all([take(kv.node.watch(), 1), kv.node.reconfigure({}), kv.node.read()])
+      return [kv.node.status(), kv.metrics()]
+    }),
+  ),
+  snapshot: plain(({ kv }) => kv.node.snapshot()),
+  'backup, restore and recovery': plain(async ({ kv, location }) => {
+    const self = { id: 'restored', address: '' }
+    {
+      await using storage = levelStorage({ location })
+      const options = { id: self.id, membership: [self], restoredAt: new Date() }
+      await restoreKvStore(storage, kv.backup(), options)
+    }
+    await using storage = levelStorage({ location })
+    await recoverCluster(storage, { id: self.id, members: [self], commitUncertain: true })
+  }),
+  'leader: add, replace and remove a member': async (caller) => {
+    const { node } = caller.kv
+    const [old, replacement] = [await caller.startSpare(), await caller.startSpare()]
+    return async () => {
+      await node.addMember(old)
+      await node.replaceMember({ old: old.id, replacement })
+      await node.changeMembership([{ type: 'remove', id: replacement.id }])
+    }
+  },
+  // The new leader starts to expire leases after a delay.
+  'leader: transferLeadership': plain(({ kv }) =>
+    kv.node.transferLeadership().then(() => sleep(2_000)),
+  ),
+  restart: plain((caller) => caller.restart()),
+}
