@@ -33,13 +33,33 @@ type Parameters = Partial<
   >
 >
 
-export const route = signal(parse())
-addEventListener('hashchange', () => (route.value = parse()))
+const TYPING_PAUSE_MS = 200
 
-/** Updates the route at once. Until `hashchange`, a user could type text that the new route would overwrite. */
-export function replaceRoute(href: string): void {
-  location.replace(href)
-  route.value = parse()
+/** The route that the views show. It follows `typedRoute` after a pause in typing. */
+export const route = signal(parse(location.hash))
+/**
+ * The only state of the search fields. A field must not copy it or read `route`, because a delayed
+ * value would overwrite newer text.
+ */
+export const typedRoute = signal(route.value)
+let typingTimer: ReturnType<typeof setTimeout> | undefined
+
+// `hashchange` fires in a later task, and would overwrite text that was typed in the meantime.
+addEventListener('popstate', readLocation)
+
+/** Updates the search fields immediately, and the URL and the views after a pause in typing. */
+export function typeRoute(href: string): void {
+  typedRoute.value = parse(href)
+  clearTimeout(typingTimer)
+  typingTimer = setTimeout(() => {
+    history.replaceState(null, '', href)
+    readLocation()
+  }, TYPING_PAUSE_MS)
+}
+
+function readLocation(): void {
+  clearTimeout(typingTimer)
+  route.value = typedRoute.value = parse(location.hash)
 }
 
 export function hrefOf(view: View, parameters: Parameters = {}): string {
@@ -66,8 +86,8 @@ export function keysHref(parameters: Parameters): string {
   return hrefOf('keys', { ...shownRange(), search: isWithin ? search : '', ...parameters })
 }
 
-function parse(): Parameters & { readonly view: View } {
-  const [, path, query] = /^#\/(\w*)\??(.*)/.exec(location.hash) ?? []
+function parse(hash: string): Parameters & { readonly view: View } {
+  const [, path, query] = /^#\/(\w*)\??(.*)/.exec(hash) ?? []
   const view = VIEWS.find((each) => each === path) ?? 'cluster'
   return { ...Object.fromEntries(new URLSearchParams(query)), view }
 }

@@ -1,7 +1,6 @@
-import { useEffect, useLayoutEffect, useRef, useState } from 'preact/hooks'
-import type { Key } from '../api.ts'
+import { useEffect, useRef } from 'preact/hooks'
 import { isLive, isPaused, useChanges } from '../data/changes.ts'
-import { hrefOf, replaceRoute, route, shownRange } from '../data/route.ts'
+import { hrefOf, route, shownRange, typedRoute, typeRoute } from '../data/route.ts'
 import { WriteButton } from '../parts/dialog.tsx'
 import { Icon } from '../parts/icon.tsx'
 import { Heading } from '../parts/layout.tsx'
@@ -9,8 +8,6 @@ import { Editor } from './editor.tsx'
 import { KeyPane } from './key-pane.tsx'
 import { PrefixPane } from './prefix-pane.tsx'
 import { Tree } from './tree.tsx'
-
-const TYPING_PAUSE_MS = 150
 
 export function KeysView() {
   const { search = '', key, prefix = key?.replace(/[^/]*$/, '') ?? search } = route.value
@@ -29,7 +26,7 @@ export function KeysView() {
       </Heading>
       <div class={key ? 'browser has-key' : 'browser'}>
         <div class="card">
-          <Search search={search} />
+          <Search />
           <Tree search={search} />
         </div>
         {key ? <KeyPane key={key} name={key} /> : <PrefixPane prefix={prefix} />}
@@ -38,18 +35,9 @@ export function KeysView() {
   )
 }
 
-function Search({ search }: { search: Key }) {
+function Search() {
   const input = useRef<HTMLInputElement>(null)
-  const [typed, setTyped] = useState(search)
-  useLayoutEffect(() => setTyped(search), [search])
-  useEffect(() => {
-    if (typed === search) return undefined
-    const timer = setTimeout(
-      () => replaceRoute(hrefOf('keys', { ...shownRange(), search: typed })),
-      TYPING_PAUSE_MS,
-    )
-    return () => clearTimeout(timer)
-  }, [typed])
+  const { search = '' } = typedRoute.value
   useEffect(() => {
     const focus = (event: KeyboardEvent): void => {
       if (event.key !== '/' || (event.target as Element).closest('input[type=search], dialog'))
@@ -69,10 +57,12 @@ function Search({ search }: { search: Key }) {
         placeholder="Search by prefix"
         spellcheck={false}
         autocapitalize="off"
-        value={typed}
-        onInput={(event) => setTyped(event.currentTarget.value)}
+        value={search}
+        onInput={({ currentTarget }) =>
+          typeRoute(hrefOf('keys', { ...shownRange(), search: currentTarget.value }))
+        }
       />
-      {typed === '' && <kbd aria-hidden="true">/</kbd>}
+      {search === '' && <kbd aria-hidden="true">/</kbd>}
     </div>
   )
 }

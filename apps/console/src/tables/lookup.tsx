@@ -1,7 +1,6 @@
 /** Row lookup by primary key or index. The query is stored in the URL. */
-import { useEffect, useLayoutEffect, useState } from 'preact/hooks'
 import type { Key, RequestOf, Table } from '../api.ts'
-import { hrefOf, replaceRoute, route } from '../data/route.ts'
+import { hrefOf, route, typedRoute, typeRoute } from '../data/route.ts'
 import { Choice } from '../parts/layout.tsx'
 
 export type RowQuery = Pick<RequestOf<'rows'>, 'index' | 'values' | 'reverse'>
@@ -12,34 +11,24 @@ export interface QueryProps {
   query: RowQuery
 }
 
-const TYPING_PAUSE_MS = 250
 /** Safe as a separator, because text inputs cannot contain newlines. */
 const SEPARATOR = '\n'
 
 export function readLookup(): RowQuery {
-  const { index, values, order } = route.value
-  return { index, values: values?.split(SEPARATOR) ?? [], reverse: order === 'descending' }
+  const query = toQuery(route.value)
+  return { ...query, values: takeFilled(query.values) }
 }
 
-export function Lookup({ database, table, query }: QueryProps) {
-  const [typed, setTyped] = useState<readonly string[]>(query.values)
+export function Lookup({ database, table }: Omit<QueryProps, 'query'>) {
+  const query = toQuery(typedRoute.value)
   const toHref = ({ index, values, reverse }: RowQuery): string =>
     hrefOf('tables', {
       database,
       name: table.name,
       index,
-      values: values.join(SEPARATOR),
+      values: values.some(Boolean) ? values.join(SEPARATOR) : '',
       order: reverse ? 'descending' : '',
     })
-  const [wanted, shown] = [toHref({ ...query, values: takeFilled(typed) }), toHref(query)]
-  useLayoutEffect(() => {
-    if (wanted !== shown) setTyped(query.values)
-  }, [shown])
-  useEffect(() => {
-    if (wanted === shown) return undefined
-    const timer = setTimeout(() => replaceRoute(wanted), TYPING_PAUSE_MS)
-    return () => clearTimeout(timer)
-  }, [wanted])
   const labels = listLabels(table, query.index)
   return (
     <div class="lookup row" role="search">
@@ -62,13 +51,12 @@ export function Lookup({ database, table, query }: QueryProps) {
             type="search"
             spellcheck={false}
             autocapitalize="off"
-            disabled={at > takeFilled(typed).length}
-            value={typed[at] ?? ''}
-            onInput={({ currentTarget }) =>
-              setTyped(
-                labels.map((_, each) => (each === at ? currentTarget.value : (typed[each] ?? ''))),
-              )
-            }
+            disabled={at > takeFilled(query.values).length}
+            value={query.values[at] ?? ''}
+            onInput={({ currentTarget }) => {
+              const values = labels.map((_, each) => query.values[each] ?? '')
+              typeRoute(toHref({ ...query, values: values.with(at, currentTarget.value) }))
+            }}
           />
         </label>
       ))}
@@ -80,6 +68,10 @@ export function Lookup({ database, table, query }: QueryProps) {
       />
     </div>
   )
+}
+
+function toQuery({ index, values, order }: typeof route.value): RowQuery {
+  return { index, values: values?.split(SEPARATOR) ?? [], reverse: order === 'descending' }
 }
 
 function listLabels({ indexes, keyParts }: Table, index: string | undefined): string[] {

@@ -28,7 +28,6 @@ export function TablesView() {
 function TablePane({ database, table }: { database: Key; table: Table }) {
   const { name, rows, indexes, obstacle } = table
   const showsIndexes = route.value.tab === 'indexes'
-  const lookup = readLookup()
   const title = (
     <>
       {name} <span class="muted">{counted(rows, 'row')}</span>
@@ -66,8 +65,8 @@ function TablePane({ database, table }: { database: Key; table: Table }) {
           <Indexes database={database} table={table} />
         ) : (
           <>
-            <Lookup database={database} table={table} query={lookup} />
-            <RowList database={database} table={table} query={lookup} />
+            <Lookup database={database} table={table} />
+            <RowList database={database} table={table} query={readLookup()} />
           </>
         )}
       </Card>
