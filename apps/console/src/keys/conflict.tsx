@@ -4,32 +4,50 @@ import { RequestError } from '../data/request-error.ts'
 import { request } from '../data/request.ts'
 import { Notice } from '../parts/layout.tsx'
 import { Difference } from './difference.tsx'
+import { LeaseWarning } from './lease-warning.tsx'
 
 /**
  * Optimistic concurrency control for editors. If another client changed the key, keeps the draft
- * and shows the other client's value. Saving again overwrites that value, unless the key has
- * changed once more. `pair` is undefined for a new key.
+ * and shows the other client's value. Overwriting that value requires the user's consent,
+ * and fails if the key has changed once more. `pair` is undefined for a new key.
  */
 export function useConflict(key: Key, pair: Pair | undefined) {
   /** The conflicting version, or null if the key was deleted concurrently. */
   const [theirs, setTheirs] = useState<Pair | null>()
+  const [mayOverwrite, setMayOverwrite] = useState(false)
   const hasConflict = theirs !== undefined
   const guarded = async (write: (modRevision: number) => Promise<unknown>): Promise<void> => {
     try {
       await write((hasConflict ? theirs : pair)?.modRevision ?? 0)
     } catch (error) {
-      if (pair && RequestError.of(error).reason === 'conflict')
+      if (pair && RequestError.of(error).reason === 'conflict') {
         setTheirs(await request('get', { key, revision: 0 }))
+        setMayOverwrite(false)
+      }
       throw error
     }
   }
   return {
     guarded,
+    maySave: !hasConflict || mayOverwrite,
     confirmation: {
       confirm: hasConflict ? 'Overwrite' : 'Save',
       isDestructive: hasConflict,
     },
-    conflict: pair && hasConflict && <ConflictingChange before={pair} theirs={theirs} />,
+    conflict: pair && hasConflict && (
+      <>
+        <ConflictingChange before={pair} theirs={theirs} />
+        <LeaseWarning original={pair} current={theirs} />
+        <label class="consent">
+          <input
+            type="checkbox"
+            checked={mayOverwrite}
+            onChange={() => setMayOverwrite(!mayOverwrite)}
+          />
+          Replace the other client’s change with my version
+        </label>
+      </>
+    ),
   }
 }
 

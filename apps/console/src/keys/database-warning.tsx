@@ -1,7 +1,6 @@
 import type { Key } from '../api.ts'
 import { useQuery } from '../data/query.ts'
 import { hrefOf } from '../data/route.ts'
-import { openDialog } from '../parts/dialog.tsx'
 import { Notice } from '../parts/layout.tsx'
 
 /**
@@ -12,7 +11,10 @@ export function DatabaseWarning({ name }: { name: Key }) {
   const { data: database } = useQuery('enclosingDatabase', { key: name.replace(/[^/]*$/, '') })
   if (!database) return null
   const link = (view: 'tables' | 'queues', title: string) => (
-    <a href={hrefOf(view, { database })} onClick={() => (openDialog.value = null)}>
+    <a
+      href={hrefOf(view, { database })}
+      onClick={({ currentTarget }) => currentTarget.closest('dialog')?.close()}
+    >
       {title}
     </a>
   )

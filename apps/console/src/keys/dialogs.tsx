@@ -8,6 +8,7 @@ import { Dialog } from '../parts/dialog.tsx'
 import { Loaded } from '../parts/states.tsx'
 import { DatabaseWarning } from './database-warning.tsx'
 import { Difference } from './difference.tsx'
+import { LeaseWarning } from './lease-warning.tsx'
 import { Value } from './value.tsx'
 
 export function DeleteKeyDialog({ name, pair: { modRevision, value } }: { name: Key; pair: Pair }) {
@@ -44,6 +45,7 @@ export function RestoreVersionDialog({
       <p class="key">{name}</p>
       <DatabaseWarning name={name} />
       <Difference before={current?.value ?? ''} after={version.value} />
+      <LeaseWarning original={version} current={current} />
     </Dialog>
   )
 }

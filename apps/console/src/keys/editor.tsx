@@ -22,7 +22,7 @@ export function Editor({ name, pair }: { name: Key; pair?: Pair }) {
   const [key, setKey] = useState(name)
   const [original] = useState(() => draftOf(fromBase64(pair?.value ?? ''), 'Text'))
   const [draft, setDraft] = useState(original)
-  const { guarded, confirmation, conflict } = useConflict(name, pair)
+  const { guarded, maySave, confirmation, conflict } = useConflict(name, pair)
   const bytes = draft.format === 'Hex' ? fromHex(draft.text) : new TextEncoder().encode(draft.text)
 
   const save = async (value: Uint8Array): Promise<void> => {
@@ -33,7 +33,8 @@ export function Editor({ name, pair }: { name: Key; pair?: Pair }) {
     <Dialog
       title={pair ? 'Edit the value' : 'New key'}
       {...confirmation}
-      action={bytes && (() => save(bytes))}
+      hasDraft={key !== name || draft.text !== original.text}
+      action={bytes && maySave ? () => save(bytes) : null}
     >
       <KeyField value={key} exists={pair !== undefined} onInput={setKey} />
       <DatabaseWarning name={key} />

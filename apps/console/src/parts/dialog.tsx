@@ -1,10 +1,10 @@
 /** Confirmation dialogs for writes. A dialog stays open if its write fails. */
 import type { ComponentChildren } from 'preact'
-import { useId, useLayoutEffect, useRef, useState } from 'preact/hooks'
+import { useEffect, useId, useLayoutEffect, useRef, useState } from 'preact/hooks'
 import { signal } from '@preact/signals'
 import { refreshAll } from '../data/keep-current.ts'
 import { RequestError } from '../data/request-error.ts'
-import { isEditing } from '../data/session.ts'
+import { isEditing, mustSignIn } from '../data/session.ts'
 import { Notice, type Parent } from './layout.tsx'
 
 /** The open dialog. Its props are captured on opening, so background refreshes do not affect it. */
@@ -33,21 +33,36 @@ interface DialogProps extends Parent {
   title: string
   confirm: string
   isDestructive?: boolean
+  /** Whether the dialog contains unsaved input, which is not discarded without confirmation. */
+  hasDraft?: boolean
   /** The action to run on confirmation. Null disables the confirm button. */
   action: (() => Promise<unknown>) | null
 }
 
-export function Dialog({ title, confirm, isDestructive, action, children }: DialogProps) {
+export function Dialog({ title, confirm, isDestructive, hasDraft, action, children }: DialogProps) {
   const dialog = useRef<HTMLDialogElement>(null)
   const titleId = useId()
-  const close = (): void => dialog.current?.close()
+  const close = (): void => dialog.current?.close('finished')
   const { submit, isBusy, error } = useSubmit(async () => {
     await action?.().finally(refreshAll)
     close()
   })
-  useLayoutEffect(() => dialog.current?.showModal(), [])
+  const isSuspended = mustSignIn.value
+  // A draft waits for its user to sign in again, and must not appear above the sign-in form.
+  useLayoutEffect(() => dialog.current?.[isSuspended ? 'close' : 'showModal'](), [isSuspended])
+  useEffect(() => {
+    onbeforeunload = hasDraft && !isSuspended ? (event) => event.preventDefault() : null
+    return () => (onbeforeunload = null)
+  }, [hasDraft, isSuspended])
+  // Browsers do not let a page cancel every Escape, so reopen the dialog instead.
+  const onClose = (): void => {
+    if (isSuspended) return
+    if (hasDraft && !dialog.current?.returnValue && !window.confirm('Discard your changes?'))
+      dialog.current?.showModal()
+    else openDialog.value = null
+  }
   return (
-    <dialog ref={dialog} aria-labelledby={titleId} onClose={() => (openDialog.value = null)}>
+    <dialog ref={dialog} aria-labelledby={titleId} onClose={onClose} onClickCapture={ignoreRepeat}>
       <form class="stack" onSubmit={submit}>
         <h2 id={titleId}>{title}</h2>
         {children}
@@ -73,6 +88,13 @@ export function Dialog({ title, confirm, isDestructive, action, children }: Dial
       </form>
     </dialog>
   )
+}
+
+/** The first click of a double-click can put a different button under the pointer. */
+function ignoreRepeat(event: MouseEvent): void {
+  if (event.detail < 2) return
+  event.preventDefault()
+  event.stopPropagation()
 }
 
 /** Tracks the pending and error state of a form submission. */

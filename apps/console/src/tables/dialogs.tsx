@@ -20,8 +20,9 @@ interface RowProps {
 /** Edits an existing row or creates a new row. */
 export function RowEditor({ database, table, row }: Omit<RowProps, 'row'> & Partial<RowProps>) {
   const [key, setKey] = useState(row?.key ?? '')
-  const [text, setText] = useState(() => (row ? toDraft(row.pair) : '{\n  \n}'))
-  const { guarded, confirmation, conflict } = useConflict(row?.stored ?? '', row?.pair)
+  const [original] = useState(() => (row ? toDraft(row.pair) : '{\n  \n}'))
+  const [text, setText] = useState(original)
+  const { guarded, maySave, confirmation, conflict } = useConflict(row?.stored ?? '', row?.pair)
   const jsonError = findJsonError(text)
   const save = (): Promise<void> => {
     const value = toBase64(new TextEncoder().encode(text))
@@ -34,7 +35,8 @@ export function RowEditor({ database, table, row }: Omit<RowProps, 'row'> & Part
     <Dialog
       title={`${row ? 'Edit row in' : 'New row in'} ${table.name}`}
       {...confirmation}
-      action={jsonError === null ? save : null}
+      hasDraft={key !== (row?.key ?? '') || text !== original}
+      action={jsonError === null && maySave ? save : null}
     >
       <KeyField
         value={key}
