@@ -19,8 +19,9 @@ export const isEditing = signal(false)
 
 effect(() => sessionStorage.setItem(STORED, JSON.stringify(login.value)))
 
-/** Signs out and reloads the page to clear all cached data. */
-export function signOut(): void {
-  login.value = null
+/** Reloads the start page as another user or none, which clears all cached data and drafts. */
+export function replaceSession(next: Login | null): void {
+  login.value = next
+  history.replaceState(null, '', location.pathname)
   location.reload()
 }

@@ -6,7 +6,7 @@ import type { Query } from '../data/keep-current.ts'
 import { useQuery } from '../data/query.ts'
 import { isConnected } from '../data/request.ts'
 import { hrefOf, route, type View, VIEWS } from '../data/route.ts'
-import { isEditing, login, mustSignIn, signOut } from '../data/session.ts'
+import { isEditing, login, mustSignIn, replaceSession } from '../data/session.ts'
 import { KeysView } from '../keys/keys-view.tsx'
 import { LeasesView } from '../leases/leases-view.tsx'
 import { LocksView } from '../leases/locks-view.tsx'
@@ -38,7 +38,7 @@ export function App() {
   const { view, key, name, prefix } = route.value
   const { title, Page } = PAGES[view]
   useEffect(() => {
-    document.title = `${key ?? name ?? prefix ?? title} · Coracle`
+    document.title = `${mustSignIn.value ? 'Sign in' : (key ?? name ?? prefix ?? title)} · Coracle`
   })
   return (
     <>
@@ -93,7 +93,7 @@ function Sidebar({ cluster }: { cluster: Query<Cluster> }) {
       {login.value && (
         <div class="account row spread">
           <strong>{login.value.user}</strong>
-          <button class="quiet small" onClick={signOut}>
+          <button class="quiet small" onClick={() => replaceSession(null)}>
             Sign out
           </button>
         </div>

@@ -1,6 +1,6 @@
 import { useLayoutEffect, useRef, useState } from 'preact/hooks'
 import { request } from '../data/request.ts'
-import { login, mustSignIn } from '../data/session.ts'
+import { login, mustSignIn, replaceSession } from '../data/session.ts'
 import { useSubmit } from '../parts/dialog.tsx'
 import { Notice } from '../parts/layout.tsx'
 
@@ -10,7 +10,9 @@ export function SignIn() {
   const [user, setUser] = useState(login.value?.user ?? '')
   const [password, setPassword] = useState('')
   const { submit, isBusy, error } = useSubmit(async () => {
-    login.value = { user, ...(await request('signIn', { user, password })) }
+    const next = { user, ...(await request('signIn', { user, password })) }
+    if (login.value && login.value.user !== user) return replaceSession(next)
+    login.value = next
     mustSignIn.value = false
   })
   const show = (): void => dialog.current?.showModal()
