@@ -1,4 +1,4 @@
-import { useState } from 'preact/hooks'
+import { useRef, useState } from 'preact/hooks'
 import type { Key, Pair } from '../api.ts'
 import { request } from '../data/request.ts'
 import { keysHref } from '../data/route.ts'
@@ -8,6 +8,9 @@ import { useConflict } from './conflict.tsx'
 import { DatabaseWarning } from './database-warning.tsx'
 import { fromBase64, fromHex, indented, isJson, textOf, toBase64, toHex } from './encodings.ts'
 import { KeyField } from './key-field.tsx'
+import { applyEdit, endingsOf, withEnding } from './line-endings.ts'
+
+const ENDING_NAMES: Readonly<Record<string, string>> = { '\n': 'LF', '\r\n': 'CRLF' }
 
 interface Draft {
   readonly format: 'Text' | 'Hex'
@@ -24,6 +27,10 @@ export function Editor({ name, pair }: { name: Key; pair?: Pair }) {
   const [draft, setDraft] = useState(original)
   const { guarded, maySave, confirmation, conflict } = useConflict(name, pair)
   const bytes = draft.format === 'Hex' ? fromHex(draft.text) : new TextEncoder().encode(draft.text)
+  const isText = draft.format === 'Text' || bytes === null || textOf(bytes) !== null
+  const endings = draft.format === 'Text' ? endingsOf(draft.text) : []
+  const newline = endings[0] ?? endingsOf(original.text)[0] ?? '\n'
+  const inserted = useRef('')
 
   const save = async (value: Uint8Array): Promise<void> => {
     await guarded((modRevision) => request('put', { key, value: toBase64(value), modRevision }))
@@ -43,16 +50,31 @@ export function Editor({ name, pair }: { name: Key; pair?: Pair }) {
         placeholder="Value"
         rows={conflict ? 6 : 12}
         spellcheck={false}
-        value={draft.text}
-        onInput={(event) => setDraft({ ...draft, text: event.currentTarget.value })}
+        value={withEnding(draft.text, '\n')}
+        onBeforeInput={({ data }) => (inserted.current = data ?? '')}
+        onInput={({ currentTarget }) => {
+          const text = applyEdit(draft.text, currentTarget, { inserted: inserted.current, newline })
+          setDraft({ ...draft, text })
+        }}
       />
       <div class="row">
         <Choice
           label="Format"
-          options={['Text', 'Hex']}
+          options={isText ? ['Text', 'Hex'] : ['Hex']}
           value={draft.format}
           onChange={(format) => bytes && setDraft(draftOf(bytes, format))}
         />
+        {endings.length > 0 && (
+          <Choice<string>
+            label="Line endings"
+            options={['LF', 'CRLF']}
+            value={ENDING_NAMES[endings.join('|')] ?? ''}
+            onChange={(choice) =>
+              setDraft({ ...draft, text: withEnding(draft.text, choice === 'LF' ? '\n' : '\r\n') })
+            }
+          />
+        )}
+        {endings.length > 1 && <span class="badge warning">Mixed line endings</span>}
         {isJson(draft.text) && (
           <button
             type="button"
@@ -74,13 +96,8 @@ export function Editor({ name, pair }: { name: Key; pair?: Pair }) {
   )
 }
 
-/**
- * Falls back to hex if the bytes would not round-trip as text. For example, a textarea drops
- * carriage returns.
- */
+/** Falls back to hex if the bytes are not text. */
 function draftOf(bytes: Uint8Array, format: Draft['format']): Draft {
   const text = format === 'Text' ? textOf(bytes) : null
-  return text === null || text.includes('\r')
-    ? { format: 'Hex', text: toHex(bytes) }
-    : { format, text }
+  return text === null ? { format: 'Hex', text: toHex(bytes) } : { format, text }
 }
