@@ -34,6 +34,7 @@ const NAME = 'must be the name of a table, an index or a queue'
 const word = name.check(z.regex(/^[\w-]+$/, NAME))
 const database = key.check(z.endsWith('/', 'must end with a slash'))
 const after = z.optional(key)
+const restoration = object({ prefix: key, revision: integer, until: z.optional(integer) })
 const deadVerb = z.enum(['retry', 'discard'], 'must be retry or discard')
 
 export const REQUESTS = {
@@ -70,9 +71,12 @@ export const REQUESTS = {
   /** Lists versions up to `revision`, where 0 means the latest revision. */
   history: object({ key, revision: integer }),
   deletions: object({ prefix: key }),
-  previewRestore: object({ prefix: key, revision: integer }),
-  /** Restores keys that existed at `revision` and have since been deleted. */
-  restore: object({ prefix: key, revision: integer }),
+  previewRestore: restoration,
+  /**
+   * Restores keys that existed at `revision` and have since been deleted. With `until`, restores
+   * the last value of each key that was deleted after `revision` and no later than `until`.
+   */
+  restore: restoration,
 
   /** Finds `@coracle/tables` databases under the prefix. */
   databases: object({ prefix: key }),

@@ -1,6 +1,6 @@
 /** Dialogs for deleting and restoring keys, with a preview of the affected data. */
 import { useState } from 'preact/hooks'
-import type { Key, Pair, Preview } from '../api.ts'
+import type { Key, Pair, Preview, RequestOf } from '../api.ts'
 import { counted, number } from '../data/format.ts'
 import { useQuery } from '../data/query.ts'
 import { request } from '../data/request.ts'
@@ -76,29 +76,33 @@ export function DeletePrefixDialog({ prefix }: { prefix: Key }) {
   )
 }
 
-export function RestoreDialog(props: { prefix: Key; revision: number }) {
-  const { prefix } = props
+export function RestoreDialog(props: RequestOf<'restore'>) {
+  const { prefix, until } = props
   const [revision, setRevision] = useState(props.revision)
-  const query = useQuery('previewRestore', { prefix, revision })
+  const query = useQuery('previewRestore', { prefix, revision, until })
   const count = query.data?.count ?? 0
   return (
     <Dialog
       title="Restore deleted keys?"
       confirm={`Restore ${counted(count, 'key')}`}
-      action={count > 0 ? () => request('restore', { prefix, revision }) : null}
+      action={count > 0 ? () => request('restore', { prefix, revision, until }) : null}
     >
       <p class="key">{prefix || 'All keys'}</p>
       <DatabaseWarning name={prefix} />
-      <label>
-        As they were at revision
-        <input
-          type="number"
-          min={1}
-          required
-          value={revision || ''}
-          onInput={(event) => setRevision(Number(event.currentTarget.value))}
-        />
-      </label>
+      {until !== undefined ? (
+        <p>Each key gets the last value that it had.</p>
+      ) : (
+        <label>
+          As they were at revision
+          <input
+            type="number"
+            min={1}
+            required
+            value={revision || ''}
+            onInput={(event) => setRevision(Number(event.currentTarget.value))}
+          />
+        </label>
+      )}
       <Loaded query={query}>{(preview) => <AffectedKeys {...preview} />}</Loaded>
       <p class="muted">
         Existing keys are not changed. Deleted keys are restored without their leases.

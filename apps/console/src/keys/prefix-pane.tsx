@@ -1,6 +1,6 @@
 import type { Deletion, Key } from '../api.ts'
 import { isLive, recentChanges } from '../data/changes.ts'
-import { number } from '../data/format.ts'
+import { counted, number } from '../data/format.ts'
 import { useQuery } from '../data/query.ts'
 import { hrefOf, keysHref, route } from '../data/route.ts'
 import { WriteButton } from '../parts/dialog.tsx'
@@ -85,7 +85,7 @@ function Deletions({ prefix }: { prefix: Key }) {
           </Empty>
         ) : (
           <>
-            {deletions.length > 1 && <RestoreAll prefix={prefix} deletions={deletions} />}
+            <RestoreAll prefix={prefix} deletions={deletions} />
             <Table texts={['Deleted']} numbers={['Keys', 'Revision', 'Action']}>
               {deletions.map((deletion) => (
                 <DeletionRow key={deletion.revision} {...deletion} />
@@ -103,13 +103,22 @@ function Deletions({ prefix }: { prefix: Key }) {
  * one, so each key is listed as a separate deletion.
  */
 function RestoreAll({ prefix, deletions }: { prefix: Key; deletions: readonly Deletion[] }) {
-  const oldest = Math.min(...deletions.map(({ revision }) => revision))
+  const revisions = deletions.map(({ revision }) => revision)
+  const before = { prefix, revision: Math.min(...revisions) - 1 }
   return (
     <div class="row spread padded">
-      <p class="muted">The last {deletions.length} deletions</p>
-      <WriteButton kind="small" dialog={<RestoreDialog prefix={prefix} revision={oldest - 1} />}>
-        Restore all
-      </WriteButton>
+      <p class="muted">{counted(deletions.length, 'recent deletion')}</p>
+      <div class="row">
+        <WriteButton kind="small" dialog={<RestoreDialog {...before} />}>
+          Restore from a revision
+        </WriteButton>
+        <WriteButton
+          kind="small"
+          dialog={<RestoreDialog {...before} until={Math.max(...revisions)} />}
+        >
+          Restore all
+        </WriteButton>
+      </div>
     </div>
   )
 }
@@ -131,7 +140,7 @@ function DeletionRow({ prefix, count, revision }: Deletion) {
         ) : (
           <WriteButton
             kind="small"
-            dialog={<RestoreDialog prefix={prefix} revision={revision - 1} />}
+            dialog={<RestoreDialog prefix={prefix} revision={revision - 1} until={revision} />}
           >
             Restore
           </WriteButton>

@@ -1,5 +1,5 @@
 /** Operations for browsing key history and restoring deleted keys. */
-import type { History, RequestOf, Version } from '@coracle/console/api'
+import type { Deletion, History, RequestOf, Version } from '@coracle/console/api'
 import type { Pair } from '@coracle/etcd-client'
 import { toSafeInteger } from '@coracle/etcd-protocol'
 import { compacted } from '@coracle/etcd-protocol/errors'
@@ -11,6 +11,16 @@ import { type Caller, type Handlers, PREVIEW_KEYS, SCAN_TIMEOUT_MS } from './ope
 const PAGE = 30
 /** The number of keys restored concurrently. */
 const RESTORE_BATCH = 64
+/** The most deletions that a member lists. */
+const MAX_DELETIONS = 1_000
+
+/** The keys under a prefix at a revision. */
+interface Source {
+  readonly prefix: string
+  readonly revision: number
+  /** If set, only the keys that the next revision deleted are included, and this is their number. */
+  readonly count?: number
+}
 
 export const HISTORY_OPERATIONS: Handlers<'history' | 'deletions' | 'previewRestore' | 'restore'> =
   {
@@ -23,36 +33,18 @@ export const HISTORY_OPERATIONS: Handlers<'history' | 'deletions' | 'previewRest
         hasDeletions: listed !== null,
       }
     },
-    async deletions({ prefix }, { etcd, options }) {
-      const { deletions } = await etcd.raw.call(
-        'coracle.Inspection/Deletions',
-        { prefix: parseKey(prefix), limit: PAGE },
-        { ...options, timeoutMs: SCAN_TIMEOUT_MS },
-      )
-      return deletions.map((each) => ({
-        revision: toSafeInteger(each.revision),
-        count: toSafeInteger(each.keys),
-        prefix: formatKey(each.prefix),
-      }))
-    },
-    async previewRestore({ prefix: text, revision }, { etcd, options }) {
+    deletions: ({ prefix }, caller) => listDeletions(prefix, PAGE, caller),
+    async previewRestore(request, caller) {
       const preview = { count: 0, keys: [] as string[] }
-      if (revision < 1) return preview
-      const keysOnly = { ...options, keysOnly: true }
-      for await (const { pairs } of etcd.pages(
-        { prefix: parseKey(text) },
-        { ...keysOnly, revision },
-      )) {
-        const [first, last] = [pairs[0], pairs.at(-1)]
-        if (first === undefined || last === undefined) break
-        const missing = new Set(pairs.map(({ key }) => formatKey(key)))
-        for await (const page of etcd.pages(
-          { from: first.key, to: Buffer.concat([last.key, Uint8Array.of(0)]) },
-          keysOnly,
-        ))
-          for (const { key } of page.pairs) missing.delete(formatKey(key))
-        preview.count += missing.size
-        preview.keys = [...preview.keys, ...missing].slice(0, PREVIEW_KEYS)
+      for (const source of await listSources(request, caller)) {
+        preview.count += source.count ?? 0
+        for await (const pairs of readDeleted(source, true, caller)) {
+          preview.keys.push(
+            ...pairs.slice(0, PREVIEW_KEYS - preview.keys.length).map(({ key }) => formatKey(key)),
+          )
+          if (source.count === undefined) preview.count += pairs.length
+          else if (preview.keys.length === PREVIEW_KEYS) break
+        }
       }
       return preview
     },
@@ -60,7 +52,9 @@ export const HISTORY_OPERATIONS: Handlers<'history' | 'deletions' | 'previewRest
      * Restores deleted keys. Each key gets its own transaction, because the cluster's transaction
      * size limit is unknown.
      */
-    async restore({ prefix, revision }, { etcd, options }) {
+    async restore(request, caller) {
+      const { etcd, options } = caller
+      const sources = await listSources(request, caller)
       let restored = 0
       const create = async ({ key, value }: Pair): Promise<void> => {
         const { succeeded } = await etcd.txn(
@@ -70,12 +64,10 @@ export const HISTORY_OPERATIONS: Handlers<'history' | 'deletions' | 'previewRest
         restored += Number(succeeded)
       }
       try {
-        for await (const { pairs } of etcd.pages(
-          { prefix: parseKey(prefix) },
-          { ...options, revision, pageSize: RESTORE_BATCH },
-        ))
-          for (const result of await Promise.allSettled(pairs.map(create)))
-            if (result.status === 'rejected') throw result.reason
+        for (const source of sources)
+          for await (const pairs of readDeleted(source, false, caller))
+            for (const result of await Promise.allSettled(pairs.map(create)))
+              if (result.status === 'rejected') throw result.reason
         return null
       } catch (error) {
         const { reason, message } = toFailure(error)
@@ -86,6 +78,72 @@ export const HISTORY_OPERATIONS: Handlers<'history' | 'deletions' | 'previewRest
       }
     },
   }
+
+async function listDeletions(
+  prefix: string,
+  limit: number,
+  { etcd, options }: Caller,
+): Promise<Deletion[]> {
+  const { deletions } = await etcd.raw.call(
+    'coracle.Inspection/Deletions',
+    { prefix: parseKey(prefix), limit },
+    { ...options, timeoutMs: SCAN_TIMEOUT_MS },
+  )
+  return deletions.map((each) => ({
+    revision: toSafeInteger(each.revision),
+    count: toSafeInteger(each.keys),
+    prefix: formatKey(each.prefix),
+  }))
+}
+
+/** No single revision has the last value of every deleted key, so each deletion is a source. */
+async function listSources(
+  { prefix, revision, until }: RequestOf<'restore'>,
+  caller: Caller,
+): Promise<Source[]> {
+  if (until === undefined) return revision < 1 ? [] : [{ prefix, revision }]
+  const all = await listDeletions(prefix, MAX_DELETIONS, caller)
+  const newer = all.filter((each) => each.revision > revision)
+  if (newer.length === MAX_DELETIONS)
+    throw new ConsoleError(
+      'conflict',
+      'Too many keys were deleted in the meantime. Nothing was written. Choose a longer prefix.',
+    )
+  return newer
+    .filter((each) => each.revision <= until)
+    .map((each) => ({ ...each, revision: each.revision - 1 }))
+}
+
+/** Yields batches of the source's keys that no longer exist. */
+async function* readDeleted(
+  { prefix, revision, count }: Source,
+  keysOnly: boolean,
+  caller: Caller,
+): AsyncGenerator<Pair[]> {
+  const { etcd, options } = caller
+  // Large pages are cheap only if they need neither values nor a request for each key.
+  const pageSize = keysOnly && count === undefined ? undefined : RESTORE_BATCH
+  const isLastValue = async ({ key }: Pair): Promise<boolean> => {
+    const [latest] = await listedVersions({ key: formatKey(key), revision: 0 }, caller)
+    return latest?.revision === revision + 1
+  }
+  for await (const { pairs } of etcd.pages(
+    { prefix: parseKey(prefix) },
+    { ...options, keysOnly, pageSize, revision },
+  )) {
+    const [first, last] = [pairs[0], pairs.at(-1)]
+    if (first === undefined || last === undefined) break
+    const missing = new Map(pairs.map((pair) => [formatKey(pair.key), pair]))
+    for await (const page of etcd.pages(
+      { from: first.key, to: Buffer.concat([last.key, Uint8Array.of(0)]) },
+      { ...options, keysOnly: true },
+    ))
+      for (const { key } of page.pairs) missing.delete(formatKey(key))
+    const deleted = [...missing.values()]
+    const isIncluded = count === undefined ? null : await Promise.all(deleted.map(isLastValue))
+    yield deleted.filter((_, at) => isIncluded?.[at] ?? true)
+  }
+}
 
 async function listedVersions(
   { key, revision }: RequestOf<'history'>,
