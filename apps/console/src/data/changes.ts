@@ -1,7 +1,10 @@
-/** Watches a prefix. The server throttles updates to a few batches per second. */
+/**
+ * Watches a prefix. The server throttles updates to a few batches per second. If the watch is
+ * rejected, the displayed keys are polled instead.
+ */
 import { signal } from '@preact/signals'
 import { useEffect } from 'preact/hooks'
-import type { Change, ChangeBatch, RequestOf } from '../api.ts'
+import type { Change, ChangeBatch, Key, RequestOf } from '../api.ts'
 import { reportChanges } from './keep-current.ts'
 import { RequestError } from './request-error.ts'
 import { post } from './request.ts'
@@ -10,8 +13,8 @@ import { login } from './session.ts'
 const MAX_CHANGES = 15
 const RETRY_MS = 2_000
 
-/** Sorted newest first. */
-export const recentChanges = signal<readonly Change[]>([])
+/** Sorted newest first. A gap is a period in which the prefix was not watched. */
+export const recentChanges = signal<readonly (Change | 'gap')[]>([])
 export const isLive = signal(false)
 export const isPaused = signal(false)
 
@@ -22,21 +25,39 @@ document.addEventListener('visibilitychange', () => (isHidden.value = document.h
 export function useChanges(request: RequestOf<'changes'>): void {
   const id = JSON.stringify(request)
   const isWanted = !isPaused.value && !isHidden.value
-  useEffect(() => () => (recentChanges.value = []), [id, login.value])
   // Keep `isLive` set when switching watches, so that the badge does not flicker.
   useEffect(() => () => (isLive.value = false), [isWanted])
   useEffect(() => {
     const stop = new AbortController()
-    const connect = (): void => {
-      follow(request, stop.signal).catch((error: unknown) => {
+    let poller: ReturnType<typeof setInterval> | undefined
+    const connect = (prefix: Key): void => {
+      follow({ ...request, prefix }, stop.signal).catch((error: unknown) => {
         if (stop.signal.aborted) return
+        const { reason, isTemporary } = RequestError.of(error)
+        // A link can lead to permitted keys without limiting the search to them.
+        if (reason === 'denied' && request.listed.length > prefix.length)
+          return connect(request.listed)
         isLive.value = false
-        if (RequestError.of(error).isTemporary) setTimeout(connect, RETRY_MS)
+        markGap()
+        if (isTemporary) setTimeout(connect, RETRY_MS, prefix)
+        else poller = setInterval(reportChanges, RETRY_MS, null)
       })
     }
-    if (isWanted) connect()
-    return () => stop.abort()
+    if (isWanted) connect(request.prefix)
+    else markGap()
+    return () => {
+      stop.abort()
+      clearInterval(poller)
+      markGap()
+    }
   }, [id, isWanted, login.value])
+  // Declared last, so that a new list does not start with the previous watch's gap.
+  useEffect(() => () => (recentChanges.value = []), [id])
+}
+
+function markGap(): void {
+  const changes = recentChanges.peek()
+  if (changes[0] !== 'gap') recentChanges.value = ['gap', ...changes]
 }
 
 async function follow(request: RequestOf<'changes'>, abort: AbortSignal): Promise<never> {

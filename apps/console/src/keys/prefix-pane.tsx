@@ -1,4 +1,4 @@
-import type { Deletion, Key } from '../api.ts'
+import type { Change, Deletion, Key } from '../api.ts'
 import { isLive, recentChanges } from '../data/changes.ts'
 import { counted, number } from '../data/format.ts'
 import { useQuery } from '../data/query.ts'
@@ -44,7 +44,7 @@ export function PrefixPane({ prefix }: { prefix: Key }) {
 
 function Changes() {
   const changes = recentChanges.value
-  if (changes.length === 0)
+  if (isLive.value ? changes.length === 0 : changes.every((change) => change === 'gap'))
     return (
       <Empty icon="activity" title={isLive.value ? 'Waiting for changes' : 'Not watching'}>
         Choose a key to see its value and history.
@@ -52,20 +52,34 @@ function Changes() {
     )
   return (
     <Table texts={['Key']} numbers={['Change', 'Revision']}>
-      {changes.map(({ key, type, revision }) => (
-        <tr>
-          <td class="grows">
-            <a class="key" href={keysHref({ key })}>
-              {key}
-            </a>
-          </td>
-          <td class="number">
-            <span class={`badge ${TONES[type]}`}>{type}</span>
-          </td>
-          <td class="number">{revision}</td>
-        </tr>
-      ))}
+      {changes.map((change) =>
+        change === 'gap' ? (
+          <tr>
+            <td class="stale" colSpan={3}>
+              The feed was interrupted here, so changes may be missing.
+            </td>
+          </tr>
+        ) : (
+          <ChangeRow change={change} />
+        ),
+      )}
     </Table>
+  )
+}
+
+function ChangeRow({ change: { key, type, revision } }: { change: Change }) {
+  return (
+    <tr>
+      <td class="grows">
+        <a class="key" href={keysHref({ key })}>
+          {key}
+        </a>
+      </td>
+      <td class="number">
+        <span class={`badge ${TONES[type]}`}>{type}</span>
+      </td>
+      <td class="number">{revision}</td>
+    </tr>
   )
 }
 
