@@ -1,11 +1,14 @@
 /** A tree of keys split on `/`. Expanding a prefix lazily loads one page of direct children. */
-import { useEffect, useState } from 'preact/hooks'
-import type { Key } from '../api.ts'
+import { useEffect, useRef, useState } from 'preact/hooks'
+import type { Children, Key } from '../api.ts'
 import { keyRange, number } from '../data/format.ts'
 import { useQuery } from '../data/query.ts'
 import { hrefOf, keysHref, route, shownRange } from '../data/route.ts'
 import { Icon } from '../parts/icon.tsx'
 import { Empty, Grants, Loaded } from '../parts/states.tsx'
+
+/** A folder is remounted when a write moves it to another page, and must stay open. */
+const openFolders = new Set<Key>()
 
 export function Tree({ search }: { search: Key }) {
   const range = shownRange()
@@ -16,18 +19,32 @@ export function Tree({ search }: { search: Key }) {
           <span class="key">Only {keyRange(range)}</span>
         </a>
       )}
-      <Level key={search} prefix={search} from={search} isTop />
+      <Level key={JSON.stringify([search, range])} prefix={search} from={search} isTop />
     </nav>
   )
 }
 
-function Level({ prefix, from, isTop = false }: { prefix: Key; from: Key; isTop?: boolean }) {
+interface LevelProps {
+  prefix: Key
+  from: Key
+  isTop?: boolean
+  /** Whether the user requested this page with “Show more”. */
+  isRequested?: boolean
+}
+
+function Level({ prefix, from, isTop, isRequested }: LevelProps) {
   const query = useQuery('children', { prefix, from, range: shownRange() }, { below: prefix })
   const [showsMore, setShowsMore] = useState(false)
+  // A write to an earlier page changes `from`. Keep this page and the later ones while it reloads.
+  const shown = useRef<Children | undefined>(undefined)
+  if (query.data || query.error?.reason === 'denied') shown.current = query.data
+  // Keys that the user has expanded must not move behind the button again.
+  const wasLast = useRef(false)
+  if (isRequested && query.data?.next === null) wasLast.current = true
   const labelOf = (key: Key): string => key.slice(prefix.lastIndexOf('/') + 1) || key
   const grants = <Grants hrefOfPrefix={(search) => hrefOf('keys', { search })} />
   return (
-    <Loaded query={query} denied={grants}>
+    <Loaded query={{ ...query, data: shown.current }} denied={grants}>
       {({ children, next }) => (
         <>
           {isTop && children.length === 0 && <NoKeys prefix={prefix} />}
@@ -49,15 +66,15 @@ function Level({ prefix, from, isTop = false }: { prefix: Key; from: Key; isTop?
                     prefix={key}
                     label={labelOf(key)}
                     count={count}
-                    startsOpen={children.length === 1}
+                    startsOpen={openFolders.has(key) || (from === prefix && children.length === 1)}
                   />
                 )}
               </li>
             ))}
           </ul>
           {next !== null &&
-            (showsMore ? (
-              <Level prefix={prefix} from={next} />
+            (showsMore || wasLast.current ? (
+              <Level prefix={prefix} from={next} isRequested={showsMore} />
             ) : (
               <button class="quiet small" onClick={() => setShowsMore(true)}>
                 Show more
@@ -85,6 +102,10 @@ function Folder({
   useEffect(() => {
     if (selected !== prefix && selected.startsWith(prefix)) setOpen(true)
   }, [selected])
+  useEffect(() => {
+    if (isOpen) openFolders.add(prefix)
+    else openFolders.delete(prefix)
+  }, [isOpen])
   return (
     <>
       <a
