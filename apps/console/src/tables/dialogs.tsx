@@ -4,12 +4,15 @@
  */
 import { useState } from 'preact/hooks'
 import type { Key, Pair, Table } from '../api.ts'
+import { useQuery } from '../data/query.ts'
 import { request } from '../data/request.ts'
 import { useConflict } from '../keys/conflict.tsx'
 import { KeyField } from '../keys/key-field.tsx'
 import { fromBase64, indented, toBase64 } from '../keys/encodings.ts'
 import { Value } from '../keys/value.tsx'
 import { Dialog } from '../parts/dialog.tsx'
+import { Notice } from '../parts/layout.tsx'
+import { Loaded } from '../parts/states.tsx'
 
 interface RowProps {
   database: Key
@@ -24,9 +27,12 @@ export function RowEditor({ database, table, row }: Omit<RowProps, 'row'> & Part
   const [text, setText] = useState(original)
   const { guarded, maySave, confirmation, conflict } = useConflict(row?.stored ?? '', row?.pair)
   const jsonError = findJsonError(text)
+  const sample = useQuery('rows', { database, table: table.name, values: [], reverse: false })
+  const types = new Set(sample.data?.rows.flatMap((each) => (each.key ? typeOf(each.key) : [])))
+  const json = row?.key ?? toKeyJson(key, types)
+  const isKeyKnown = row !== undefined || sample.data !== undefined
   const save = (): Promise<void> => {
     const value = toBase64(new TextEncoder().encode(text))
-    const json = findJsonError(key) === null ? key : JSON.stringify(key)
     return guarded((modRevision) =>
       request('putRow', { database, table: table.name, key: json, value, modRevision }),
     )
@@ -36,7 +42,7 @@ export function RowEditor({ database, table, row }: Omit<RowProps, 'row'> & Part
       title={`${row ? 'Edit row in' : 'New row in'} ${table.name}`}
       {...confirmation}
       hasDraft={key !== (row?.key ?? '') || text !== original}
-      action={jsonError === null && maySave ? save : null}
+      action={jsonError === null && maySave && isKeyKnown ? save : null}
     >
       <KeyField
         value={key}
@@ -44,6 +50,16 @@ export function RowEditor({ database, table, row }: Omit<RowProps, 'row'> & Part
         placeholder={'ada, 42, "42" or ["acme", 42]'}
         onInput={setKey}
       />
+      {!row && key !== '' && (
+        <Loaded query={sample}>
+          {() => (
+            <Notice tone={types.size === 0 || types.has(typeOf(json)) ? 'note' : 'warning'}>
+              The key is <code>{json}</code>, of type {typeOf(json)}.{' '}
+              {types.size > 0 && `Existing keys: ${[...types].join(' or ')}.`}
+            </Notice>
+          )}
+        </Loaded>
+      )}
       <textarea
         aria-label="Row as JSON"
         rows={conflict ? 6 : 16}
@@ -74,6 +90,17 @@ export function DeleteRowDialog({ database, table, row: { key, pair } }: RowProp
       <Value value={pair.value} />
     </Dialog>
   )
+}
+
+/** Input such as `42` or `true` is a string if the existing keys are strings. */
+function toKeyJson(input: string, types: ReadonlySet<string>): string {
+  const isString = types.size === 1 && types.has('string') && !/^["[]/.test(input)
+  return isString || findJsonError(input) !== null ? JSON.stringify(input) : input
+}
+
+function typeOf(keyJson: string): string {
+  const key: unknown = JSON.parse(keyJson)
+  return Array.isArray(key) ? `[${key.map((part) => typeof part).join(', ')}]` : typeof key
 }
 
 function toDraft({ value }: Pair): string {
