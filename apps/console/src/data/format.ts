@@ -26,6 +26,13 @@ export function duration(ms: number): string {
   return ms < 172_800_000 ? `${number(ms / 3_600_000)} h` : `${number(ms / 86_400_000)} days`
 }
 
+/** Formats a duration without rounding, as in “1 h 5 s”. */
+export function exactDuration(seconds: number): string {
+  const parts = { h: seconds / 3_600, min: (seconds / 60) % 60, s: seconds % 60 }
+  const shown = Object.entries(parts).filter(([, count]) => count >= 1)
+  return shown.map(([unit, count]) => `${Math.floor(count)} ${unit}`).join(' ') || '0 s'
+}
+
 export function ago(ms: number): string {
   return ms < 10_000 ? 'just now' : `${duration(ms)} ago`
 }

@@ -1,9 +1,19 @@
 import type { Cell } from '../api.ts'
+import { visible } from '../data/format.ts'
+
+const ESCAPE = /\\(?:u[\da-fA-F]{4}|["\\/bfnrt])/g
 
 /** Renders a value preview in a cell. Strings are unquoted, and colour indicates the type. */
 export function Json({ text }: { text: string }) {
-  if (/^"[^"]/.test(text)) return <bdi>{text.replace(/^"|"$/g, '')}</bdi>
+  if (/^"[^"]/.test(text)) return <bdi>{visible(unquote(text))}</bdi>
   return <bdi class={/^(?:[[{"]|null$)/.test(text) ? 'nested' : 'literal'}>{text}</bdi>
+}
+
+/** Decodes a JSON string that may be truncated. */
+function unquote(json: string): string {
+  return json
+    .replaceAll(/^"|"$/g, '')
+    .replaceAll(ESCAPE, (each) => JSON.parse(`"${each}"`) as string)
 }
 
 /** Renders a value's fields on one line. */

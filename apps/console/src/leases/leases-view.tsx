@@ -1,5 +1,5 @@
 import type { Id, Lease } from '../api.ts'
-import { counted, duration, number } from '../data/format.ts'
+import { counted, exactDuration, number } from '../data/format.ts'
 import { useQuery } from '../data/query.ts'
 import { hrefOf, route } from '../data/route.ts'
 import { Card, Heading, Meter, Table } from '../parts/layout.tsx'
@@ -97,8 +97,8 @@ function LeaseTable({ leases }: { leases: readonly Lease[] }) {
             </a>
           </td>
           <td class="number">
-            {duration(1_000 * ttlSeconds)}{' '}
-            <span class="muted">of {duration(1_000 * grantedSeconds)}</span>
+            {exactDuration(ttlSeconds)}{' '}
+            <span class="muted">of {exactDuration(grantedSeconds)}</span>
             <Meter share={ttlSeconds / grantedSeconds} />
           </td>
         </tr>

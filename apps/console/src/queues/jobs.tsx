@@ -2,7 +2,7 @@ import { useState } from 'preact/hooks'
 import type { Job, RequestOf } from '../api.ts'
 import { ago, counted, duration } from '../data/format.ts'
 import { Drawer } from '../database/drawer.tsx'
-import { Fields } from '../database/json.tsx'
+import { Fields, Json } from '../database/json.tsx'
 import { WriteButton } from '../parts/dialog.tsx'
 import { Icon } from '../parts/icon.tsx'
 import { JobDialog, type Target } from './dialogs.tsx'
@@ -83,7 +83,7 @@ function Facts({
       )}
       {key !== undefined && (
         <span>
-          key <bdi>{key}</bdi>
+          key <Json text={key} />
         </span>
       )}
     </p>
