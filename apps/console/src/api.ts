@@ -21,6 +21,7 @@ export type Id = string
 interface Responses {
   signIn: { token: string }
   grants: readonly Grant[]
+  mayWrite: boolean
 
   cluster: Cluster
   moveLeader: null

@@ -41,6 +41,11 @@ export const REQUESTS = {
   signIn: object({ user: name, password: name }),
   /** Lists a user's read permissions. Defaults to the user that the console server connects as. */
   grants: object({ user: z.nullable(name) }),
+  /**
+   * Checks whether a user may write `key`, or any key under `prefix`. Without either, checks for
+   * the root role.
+   */
+  mayWrite: object({ user: z.nullable(name), key: z.optional(key), prefix: z.optional(key) }),
 
   cluster: nothing,
   moveLeader: object({ id }),

@@ -8,6 +8,7 @@ import { openDialog, WriteButton } from '../parts/dialog.tsx'
 import { Icon } from '../parts/icon.tsx'
 import { Card, Fact, Heading, Notice, Table } from '../parts/layout.tsx'
 import { Loaded } from '../parts/states.tsx'
+import { WriteScope } from '../parts/write-scope.tsx'
 import { BackupDialog, DisarmDialog } from './dialogs.tsx'
 import { Members } from './members.tsx'
 import { leaderOf, nameOf } from './roles.ts'
@@ -31,8 +32,10 @@ export function ClusterView({ cluster: query }: { cluster: Query<Cluster> }) {
           <>
             {!query.error && <Findings cluster={cluster} />}
             <Summary cluster={cluster} />
-            {cluster.alarms.length > 0 && <Alarms cluster={cluster} />}
-            <Members cluster={cluster} />
+            <WriteScope>
+              {cluster.alarms.length > 0 && <Alarms cluster={cluster} />}
+              <Members cluster={cluster} />
+            </WriteScope>
             {cluster.elections ? (
               <div class="columns wide-first">
                 <Requests />

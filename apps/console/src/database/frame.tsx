@@ -7,6 +7,7 @@ import { hrefOf, route } from '../data/route.ts'
 import { Icon } from '../parts/icon.tsx'
 import { Heading, Notice } from '../parts/layout.tsx'
 import { Empty, Grants, Loaded } from '../parts/states.tsx'
+import { WriteScope } from '../parts/write-scope.tsx'
 
 export const POLLED = { everyMs: 2_000 }
 
@@ -78,7 +79,9 @@ export function Frame<Item extends { name: string }>(props: FrameProps<Item>) {
           )}
         </Loaded>
       ) : (
-        <Database {...props} database={database} />
+        <WriteScope prefix={database}>
+          <Database {...props} database={database} />
+        </WriteScope>
       )}
     </>
   )

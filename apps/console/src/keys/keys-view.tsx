@@ -4,6 +4,7 @@ import { hrefOf, route, shownRange, typedRoute, typeRoute } from '../data/route.
 import { WriteButton } from '../parts/dialog.tsx'
 import { Icon } from '../parts/icon.tsx'
 import { Heading } from '../parts/layout.tsx'
+import { WriteScope } from '../parts/write-scope.tsx'
 import { Editor } from './editor.tsx'
 import { KeyPane } from './key-pane.tsx'
 import { PrefixPane } from './prefix-pane.tsx'
@@ -19,17 +20,27 @@ export function KeysView() {
         <button onClick={() => (isPaused.value = !isPaused.value)}>
           {isPaused.value ? 'Resume' : 'Pause'}
         </button>
-        <WriteButton kind="primary" dialog={<Editor name={prefix} />}>
-          <Icon name="plus" />
-          New key
-        </WriteButton>
+        <WriteScope prefix="">
+          <WriteButton kind="primary" dialog={<Editor name={prefix} />}>
+            <Icon name="plus" />
+            New key
+          </WriteButton>
+        </WriteScope>
       </Heading>
       <div class={key ? 'browser has-key' : 'browser'}>
         <div class="card">
           <Search />
           <Tree search={search} />
         </div>
-        {key ? <KeyPane key={key} name={key} /> : <PrefixPane prefix={prefix} />}
+        {key ? (
+          <WriteScope name={key}>
+            <KeyPane key={key} name={key} />
+          </WriteScope>
+        ) : (
+          <WriteScope prefix={prefix}>
+            <PrefixPane prefix={prefix} />
+          </WriteScope>
+        )}
       </div>
     </>
   )

@@ -1,27 +1,30 @@
 /** Confirmation dialogs for writes. A dialog stays open if its write fails. */
 import type { ComponentChildren } from 'preact'
-import { useEffect, useId, useLayoutEffect, useRef, useState } from 'preact/hooks'
+import { useContext, useEffect, useId, useLayoutEffect, useRef, useState } from 'preact/hooks'
 import { signal } from '@preact/signals'
 import { refreshAll } from '../data/keep-current.ts'
 import { RequestError } from '../data/request-error.ts'
 import { isEditing, mustSignIn } from '../data/session.ts'
 import { Notice, type Parent } from './layout.tsx'
+import { MayWrite } from './write-scope.tsx'
 
 /** The open dialog. Its props are captured on opening, so background refreshes do not affect it. */
 export const openDialog = signal<ComponentChildren>(null)
 
-/** A button that opens a dialog. Disabled unless editing is enabled. */
+/** A button that opens a dialog. Disabled unless editing is enabled and permitted. */
 export function WriteButton({
   dialog,
   children,
   kind,
 }: Parent & { dialog: ComponentChildren; kind?: 'primary' | 'small' }) {
+  const readOnly = isEditing.value ? undefined : 'The page is read-only: switch on “Allow editing”'
+  const obstacle = useContext(MayWrite) ? readOnly : 'Your roles do not permit this change'
   return (
     <button
       type="button"
       class={kind}
-      disabled={!isEditing.value}
-      title={isEditing.value ? undefined : 'The page is read-only: switch on “Allow editing”'}
+      disabled={obstacle !== undefined}
+      title={obstacle}
       onClick={() => (openDialog.value = dialog)}
     >
       {children}

@@ -198,6 +198,7 @@ test('every operation enforces role permissions', async () => {
     lease: { id: lease.id.toString(16) },
     locks: {},
     grants: { user: 'root' },
+    mayWrite: { user: 'root' },
     activity: {},
     writers: prefix,
     backup: {},

@@ -120,6 +120,7 @@ describe('the console', () => {
   const VALID: { readonly [Name in RequestName]: RequestOf<Name> } = {
     signIn: { user: 'root', password: 'root' },
     grants: { user: 'root' },
+    mayWrite: { user: 'root', key, prefix },
     cluster: {},
     moveLeader: { id },
     disarm: { memberId: id, type: 'NOSPACE' },

@@ -25,10 +25,10 @@ export const HTTP_STATUS: Readonly<Record<Failure['reason'], number>> = {
 }
 
 export function toFailure(error: unknown): Failure {
-  return {
-    reason: classifyError(error),
-    message: error instanceof Error ? error.message : String(error),
-  }
+  const reason = classifyError(error)
+  if (reason === 'denied' && error instanceof ClientError)
+    return { reason, message: 'The request was rejected, because your roles do not permit it.' }
+  return { reason, message: error instanceof Error ? error.message : String(error) }
 }
 
 /**

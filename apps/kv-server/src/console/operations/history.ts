@@ -73,7 +73,7 @@ export const HISTORY_OPERATIONS: Handlers<'history' | 'deletions' | 'previewRest
         const { reason, message } = toFailure(error)
         throw new ConsoleError(
           reason,
-          `${message}. ${formatCount(restored)} keys were restored; retry to restore the rest.`,
+          `${message.replace(/\.$/, '')}. ${formatCount(restored)} keys were restored; retry to restore the rest.`,
         )
       }
     },

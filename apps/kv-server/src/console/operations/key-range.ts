@@ -3,7 +3,7 @@ import { intervalOf } from '@coracle/etcd-client'
 import { parseKey } from './key-text.ts'
 
 /** The range end that denotes an unbounded range. */
-const NO_END = Buffer.of(0)
+export const NO_END: Buffer = Buffer.of(0)
 
 /**
  * Restricts `range` to keys that have `prefix` and sort at or after `start`. Returns null if the

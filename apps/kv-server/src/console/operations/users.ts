@@ -1,13 +1,16 @@
 import type { Grant } from '@coracle/console/api'
-import type { Permission } from '@coracle/etcd-client'
-import { formatKey } from './key-text.ts'
-import type { Handlers } from './operation.ts'
+import { intervalOf, type Keys, type Permission } from '@coracle/etcd-client'
+import { NO_END } from './key-range.ts'
+import { formatKey, parseKey } from './key-text.ts'
+import type { Caller, Handlers } from './operation.ts'
 
 /**
  * Creates the sign-in and permission handlers. `ownUser` is the user given on the `coracle console`
  * command line, if any.
  */
-export function userOperations(ownUser: string | undefined): Handlers<'signIn' | 'grants'> {
+export function userOperations(
+  ownUser: string | undefined,
+): Handlers<'signIn' | 'grants' | 'mayWrite'> {
   return {
     async signIn({ user: name, password }, { etcd, options }) {
       const { token } = await etcd.raw.call(
@@ -17,14 +20,40 @@ export function userOperations(ownUser: string | undefined): Handlers<'signIn' |
       )
       return { token }
     },
-    async grants({ user }, { etcd, options }) {
+    async grants({ user }, caller) {
       const name = user ?? ownUser
       if (name === undefined) return []
-      const { roles } = await etcd.users.get(name, options)
-      const all = await Promise.all(roles.map((role) => etcd.roles.get(role, options)))
-      return all.flatMap(({ permissions }) => permissions.flatMap(toGrants))
+      const { roles } = await caller.etcd.users.get(name, caller.options)
+      return (await fetchPermissions(roles, caller)).flatMap(toGrants)
+    },
+    async mayWrite({ user, key, prefix }, caller) {
+      const name = user ?? ownUser
+      if (name === undefined) return true
+      const { roles } = await caller.etcd.users.get(name, caller.options)
+      if (roles.includes('root')) return true
+      const wanted = prefix === undefined ? key && parseKey(key) : { prefix: parseKey(prefix) }
+      if (!wanted) return false
+      return (await fetchPermissions(roles, caller)).some(
+        ({ keys, access }) =>
+          access !== 'read' && startsBeforeEnd(keys, wanted) && startsBeforeEnd(wanted, keys),
+      )
     },
   }
+}
+
+async function fetchPermissions(
+  roles: readonly string[],
+  { etcd, options }: Caller,
+): Promise<Permission[]> {
+  const all = await Promise.all(roles.map((role) => etcd.roles.get(role, options)))
+  return all.flatMap(({ permissions }) => permissions)
+}
+
+/** Whether the first range starts before the second range ends. */
+function startsBeforeEnd(first: Keys, second: Keys): boolean {
+  const [start, { key, range_end: end }] = [intervalOf(first).key, intervalOf(second)]
+  if (end.length === 0) return Buffer.compare(start, key) <= 0
+  return NO_END.equals(end) || Buffer.compare(start, end) < 0
 }
 
 function toGrants({ keys, access }: Permission): Grant[] {
