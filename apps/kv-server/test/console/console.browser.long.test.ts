@@ -7,12 +7,22 @@ import { fromBigInt } from '@coracle/etcd-protocol'
 import { etcd as realEtcd, startCluster as startProcesses } from '@coracle/tooling-processes'
 import { database, table } from '@coracle/tables'
 import { startNginx } from '@coracle/test-fixtures/targets'
-import { isInstalled, until } from '@coracle/tooling-test-support'
+import { concurrently, isInstalled, until } from '@coracle/tooling-test-support'
 import type { Page } from 'playwright-core'
 import { afterAll, beforeAll, describe, expect, onTestFinished } from 'vitest'
 import { startCluster, type TestCluster } from '../support/members.ts'
 import { startLocalConsole } from './local-console.ts'
-import { confirm, expectAccessible, follow, press, sees, test, useBrowser } from './pages.ts'
+import {
+  confirm,
+  expectAccessible,
+  follow,
+  overwrite,
+  press,
+  sees,
+  signIn,
+  test,
+  useBrowser,
+} from './pages.ts'
 import { writeSample } from './sample.ts'
 
 const { open, openToEdit } = useBrowser()
@@ -82,10 +92,11 @@ for (const target of ['a member', 'etcd'])
       const [first, second] = [await edit('first'), await edit('second')]
       await confirm(first, 'Save')
       await sees(second, 'first')
-      await press(second, 'Save')
+      await second.getByRole('button', { name: 'Save' }).dblclick()
       await sees(second, '+ first')
       expect((await etcd.get('shared'))?.text).toBe('first')
-      await confirm(second, 'Overwrite')
+      expect(await second.getByRole('button', { name: 'Overwrite' }).isDisabled()).toBe(true)
+      await overwrite(second)
       expect(await etcd.get('shared')).toMatchObject({ text: 'second', lease: lease.id })
     })
 
@@ -197,10 +208,7 @@ for (const target of ['a member', 'etcd'])
       await follow(page, 'mine')
       await sees(page, 'hers')
       await page.getByRole('switch').check()
-      await press(page, 'Edit')
-      await press(page, 'Save')
-      await sees(page, 'permission denied')
-      await press(page, 'Cancel')
+      await page.getByRole('button', { name: 'Edit', disabled: true }).waitFor()
       await page.goto(`${url}#/keys?key=/secret`)
       await sees(page, 'You do not have access to these keys')
       await follow(page, 'from /shard/b to /shard/m (exclusive)')
@@ -226,6 +234,151 @@ test('restores keys deleted at different revisions in a single action', async ()
   await press(page, 'Restore all')
   await confirm(page, 'Restore 3 keys')
   expect((await etcd.range({ prefix: 'one/' })).count).toBe(3)
+})
+
+test('restores each deleted key with its last value', async () => {
+  await using etcd = connect()
+  for (const step of ['a 1', 'b old', 'a', 'b new', 'c 1', 'b', 'c']) {
+    const [name, value] = step.split(' ')
+    await (value ? etcd.put(`/r/${name}`, value) : etcd.delete(`/r/${name}`))
+  }
+  const page = await openToEdit(`${consoleOf()}#/keys?prefix=/r/&tab=deleted`)
+  await press(page, 'Restore all')
+  await confirm(page, 'Restore 3 keys')
+  const { pairs } = await etcd.range({ prefix: '/r/' })
+  expect(pairs.map(({ text }) => text)).toEqual(['1', 'new', '1'])
+})
+
+test('asks before discarding a draft, a concurrent deletion or a lease', async () => {
+  await using etcd = connect()
+  const lease = await etcd.leases.grant(3_725)
+  await etcd.put('leased', 'original', { lease })
+  const page = await openToEdit(`${consoleOf()}#/leases?id=${lease.id.toString(16)}`)
+  await sees(page, 'of 1 h 2 min 5 s')
+  await follow(page, 'leased')
+  await press(page, 'Edit')
+  await page.getByLabel('New value').fill('draft')
+  for (let presses = 0; presses < 2; presses++) {
+    const asked = page.waitForEvent('dialog').then((question) => question.dismiss())
+    await Promise.all([asked, page.getByLabel('New value').press('Escape')])
+    await page.getByRole('dialog').waitFor()
+  }
+  await etcd.leases.revoke(lease.id)
+  await press(page, 'Save')
+  await sees(page, 'without a lease, and will never expire')
+  // The second click of a double-click can land on any control.
+  const cancel = page.getByRole('button', { name: 'Cancel' })
+  await cancel.dispatchEvent('click', { detail: 2 })
+  expect(await page.getByRole('button', { name: 'Overwrite' }).isDisabled()).toBe(true)
+  await overwrite(page)
+  expect((await etcd.get('leased'))?.text).toBe('draft')
+})
+
+test('preserves pasted and stored line endings, and shows them in the history', async () => {
+  await using etcd = connect()
+  await etcd.put('lines', 'one\ntwo\n')
+  const page = await openToEdit(`${consoleOf()}#/keys?key=lines&tab=history`)
+  await page.context().grantPermissions(['clipboard-read', 'clipboard-write'])
+  await page.evaluate(String.raw`navigator.clipboard.writeText('one\r\ntwo\r\n')`)
+  const edit = async (...keys: string[]): Promise<string | undefined> => {
+    await press(page, 'Edit')
+    for (const key of keys) await page.getByLabel('New value').press(key)
+    await confirm(page, 'Save')
+    return (await etcd.get('lines'))?.text
+  }
+  expect(await edit('Control+a', 'Control+v')).toBe('one\r\ntwo\r\n')
+  await follow(page, 'History')
+  await sees(page, '+ one\\r')
+  expect(await edit('Control+End', '3', 'Enter')).toBe('one\r\ntwo\r\n3\r\n')
+})
+
+test('marks a gap in the feed after a pause and after the tab was hidden', async () => {
+  await using etcd = connect()
+  const page = await open(`${consoleOf()}#/keys?prefix=feed/`)
+  const write = async (key: string): Promise<void> => {
+    await sees(page, /^Live$/)
+    await etcd.put(key, '')
+    await page.getByRole('cell', { name: key }).waitFor()
+  }
+  const hide = (value: boolean) =>
+    page.evaluate(`Object.defineProperty(document, 'hidden', { value: ${value}, configurable: true })
+      document.dispatchEvent(new Event('visibilitychange'))`)
+  await write('feed/1')
+  await press(page, 'Pause')
+  await page.getByText(/^Live$/).waitFor({ state: 'detached' })
+  await press(page, 'Resume')
+  await write('feed/2')
+  await hide(true)
+  await page.getByText(/^Live$/).waitFor({ state: 'detached' })
+  await hide(false)
+  await sees(page, /^Live$/)
+  const rows = await page.locator('tbody td:first-child').allInnerTexts()
+  const gap = expect.stringContaining('changes may be missing') as string
+  expect(rows).toEqual([gap, 'feed/2', gap, 'feed/1'])
+})
+
+test('keeps the expanded keys and the scroll position when a key is added', async () => {
+  await using etcd = connect()
+  await concurrently(400, 100, (i) => etcd.put(`many/${100 + i}`, ''))
+  const page = await open(`${consoleOf()}#/keys?search=many/`)
+  const leaf = (name: string) => page.locator('.tree').getByRole('link', { name, exact: true })
+  for (const last of ['299', '399', '499']) {
+    await press(page, 'Show more')
+    await leaf(last).waitFor()
+  }
+  await leaf('450').scrollIntoViewIfNeeded()
+  const position = await leaf('450').boundingBox()
+  await etcd.put('many/0', '')
+  await leaf('0').waitFor()
+  await until(async () => (await page.locator('.tree ul').last().innerText()) === '499')
+  expect(await page.locator('.leaf').count()).toBe(401)
+  expect(await leaf('450').boundingBox()).toEqual(position)
+})
+
+test('a session shows live values of permitted keys, and leaves nothing to the next user', async () => {
+  await using own = await startCluster({ size: 1, flags: ['--bcrypt-cost=4'] })
+  const endpoints = own.members[0]!.address
+  await using setup = etcdClient({ endpoints })
+  for (const name of ['root', 'ann', 'bob']) {
+    await setup.users.add({ name, password: name })
+    await setup.roles.add(name)
+    await setup.users.grantRole({ user: name, role: name })
+  }
+  await setup.roles.grantPermission('ann', { keys: { prefix: '/ann/' }, access: 'readwrite' })
+  await setup.roles.grantPermission('ann', { keys: '/single', access: 'read' })
+  await setup.auth.enable()
+  await using root = etcdClient({ endpoints, user: { name: 'root', password: 'root' } })
+  const url = `http://${endpoints}/console/`
+  const page = await open(`${url}#/keys`)
+  await signIn(page, 'ann')
+  await page.getByRole('switch').check()
+  for (const key of ['/single', '/ann/secret']) {
+    await root.put(key, `old ${key}`)
+    await page.goto(`${url}#/keys?key=${key}`)
+    await sees(page, `old ${key}`)
+    await root.put(key, `new ${key}`)
+    await sees(page, `new ${key}`)
+  }
+  await sees(page, /^Live$/)
+  await press(page, 'New key')
+  await page.getByRole('textbox', { name: 'Key' }).fill('/bob/secret')
+  await page.getByLabel('New value').fill('draft')
+  await press(page, 'Save')
+  await sees(page, 'your roles do not permit it')
+
+  const expire = () => root.users.changePassword({ name: 'ann', password: 'ann' })
+  await expire()
+  await signIn(page, 'ann')
+  await page.getByLabel('New value').waitFor()
+  expect(await page.getByLabel('New value').inputValue()).toBe('draft')
+  await expire()
+  await signIn(page, 'bob')
+  await sees(page, '1 of 1')
+  expect(page.url() + (await page.content())).not.toContain('secret')
+  await page.goto(`${url}#/keys?key=/bob/secret`)
+  await Promise.all([page.waitForEvent('load'), press(page, 'Sign out')])
+  await sees(page, 'requires authentication')
+  expect(page.url() + (await page.title())).not.toContain('secret')
 })
 
 test('warns before disarming a migration alarm', async () => {
@@ -359,6 +512,8 @@ test('the console reports a leader crash and recovers after the restart', async 
   const survivor = cluster.members.find((member) => member !== leader)!
   const [ofLeader, ofSurvivor] = [await open(consoleOf(leader)), await open(consoleOf(survivor))]
   await sees(ofLeader, '3 of 3')
+  await follow(ofLeader, 'Keys')
+  await sees(ofLeader, /^Live$/)
   await leader.kill()
   await sees(ofLeader, `Open on ${survivor.plan.name}`)
   await sees(
@@ -370,4 +525,5 @@ test('the console reports a leader crash and recovers after the restart', async 
   await leader.restart()
   await sees(ofSurvivor, '3 of 3')
   await ofLeader.getByText('Disconnected').waitFor({ state: 'detached' })
+  await sees(ofLeader, 'changes may be missing')
 })

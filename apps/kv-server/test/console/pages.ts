@@ -62,6 +62,18 @@ export async function confirm(page: Page, name: string): Promise<void> {
   await page.getByRole('dialog').waitFor({ state: 'detached' })
 }
 
+export async function signIn(page: Page, user: string): Promise<void> {
+  await page.getByLabel('User').fill(user)
+  await page.getByLabel('Password').fill(user)
+  await press(page, 'Sign in')
+  await page.getByLabel('Password').waitFor({ state: 'detached' })
+}
+
+export async function overwrite(page: Page): Promise<void> {
+  await page.getByLabel('Replace the other client’s change').check()
+  await confirm(page, 'Overwrite')
+}
+
 /** Checks that the page is accessible and fits the viewport. */
 export async function expectAccessible(page: Page): Promise<void> {
   if (!(await page.evaluate("'axe' in window"))) await page.evaluate(axe.source)

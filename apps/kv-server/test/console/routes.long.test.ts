@@ -240,6 +240,18 @@ test('deleting or restoring a prefix does not discard concurrent writes', async 
   expect((await etcd.range({ prefix: 'd/' })).pairs.map(({ text }) => text)).toEqual(['new', 'old'])
 })
 
+test('restoring a deletion skips the keys that a later revision deleted', async () => {
+  for (const key of ['e/1', 'e/2', 'e/3']) await etcd.put(key, 'old')
+  const { revision } = await etcd.delete({ prefix: 'e/' })
+  await etcd.put('e/2', 'new')
+  await etcd.delete('e/2')
+  const request = { prefix: 'e/', revision: revision - 1, until: revision }
+  expect(await callApi('previewRestore', request)).toEqual({ count: 2, keys: ['e/1', 'e/3'] })
+  await callApi('restore', request)
+  const { pairs } = await etcd.range({ prefix: 'e/' })
+  expect(pairs.map(({ keyText }) => keyText)).toEqual(['e/1', 'e/3'])
+})
+
 test('reports changes to the displayed keys even when another prefix has heavy write traffic', async () => {
   const { body } = await post(`${urlOf(0)}api/changes`, { prefix: 'c/', listed: 'c/quiet/' })
   const busy = Array.from({ length: 100 }, (_, i) => `c/busy/${i}`)

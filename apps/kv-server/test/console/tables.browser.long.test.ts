@@ -7,7 +7,17 @@ import { database, type OpenDatabase, queue, table } from '@coracle/tables'
 import type { Page } from 'playwright-core'
 import { beforeAll, expect } from 'vitest'
 import { startLocalConsole } from './local-console.ts'
-import { confirm, expectAccessible, follow, press, sees, test, useBrowser } from './pages.ts'
+import {
+  confirm,
+  expectAccessible,
+  follow,
+  overwrite,
+  press,
+  sees,
+  signIn,
+  test,
+  useBrowser,
+} from './pages.ts'
 import { openDesk } from './sample-tables.ts'
 
 /** The number of sample rows. The nightly run uses 100,000. */
@@ -61,22 +71,36 @@ test('paginates a table and looks up rows by primary key and index', async () =>
   await sees(page, ofAll(TICKETS / 5))
 })
 
-test.each([
-  ['tables?name=tickets', '.lookup input', 'glo', 'globex'],
-  ['keys', 'input[type=search]', 'de', 'desk'],
-])('%s keeps text that is typed while the URL changes', async (view, selector, first, whole) => {
-  const page = await open(`${url}#/${view}`)
-  // This listener runs before the console's own.
-  await page.addInitScript(`addEventListener('hashchange', () => {
-    const input = document.querySelector('${selector}')
-    input.value = '${whole}'
-    input.dispatchEvent(new Event('input'))
-  }, { once: true })`)
-  await page.reload()
-  const input = page.locator(selector).first()
-  await input.fill(first)
-  await page.waitForURL(({ hash }) => hash.endsWith(`=${whole}`))
-  expect(await input.inputValue()).toBe(whole)
+test.each(['tables?name=users', 'keys'])(
+  '%s keeps text that is typed at the pace of the search delay',
+  async (view) => {
+    const page = await open(`${url}#/${view}`)
+    await page.clock.install({ time: 0 })
+    await page.reload()
+    const input = page.getByRole('searchbox')
+    await input.focus()
+    await page.clock.pauseAt(3_600_000)
+    const text = '/app/users/u1500'
+    for (const [at, character] of text.split('').entries()) {
+      await page.keyboard.type(character)
+      await page.clock.runFor(140 + 10 * at)
+    }
+    await page.keyboard.type('7')
+    if (view !== 'keys') await press(page, 'Descending')
+    await page.clock.runFor(1_000)
+    expect(await input.inputValue()).toBe(`${text}7`)
+    expect(page.url()).toContain(view === 'keys' ? `=${text}7` : `=${text}7&order=descending`)
+  },
+)
+
+test('a new row gets the key type of the existing rows, and cells show unescaped strings', async () => {
+  const page = await openToEdit(`${url}#/tables?name=users`)
+  await press(page, 'New row')
+  await page.getByRole('dialog').getByLabel('Key').fill('42')
+  await page.getByLabel('Row as JSON').fill(String.raw`{ "name": "C:\\new \"\u00e9\"\n" }`)
+  await confirm(page, 'Save')
+  expect(await db.read(({ users }) => users.get('42'))).toEqual({ name: 'C:\\new "é"\n' })
+  await sees(page, 'C:\\new "é"\\n')
 })
 
 test('editing a row enforces unique indexes and detects concurrent changes', async () => {
@@ -92,7 +116,8 @@ test('editing a row enforces unique indexes and detects concurrent changes', asy
   await db.transaction(({ users }) => users.put('eve', { theirs: true }))
   await press(page, 'Save')
   await sees(page, '+ "theirs": true')
-  await confirm(page, 'Overwrite')
+  expect(await page.getByRole('button', { name: 'Overwrite' }).isDisabled()).toBe(true)
+  await overwrite(page)
   expect((await server.client.get('desk/users/eve'))?.text).toBe(
     `{"${markup}":"${markup}","id":9007199254740993,"email":"Eve@example.com"}`,
   )
@@ -178,14 +203,16 @@ test('row edits use the permissions of the signed-in user', async () => {
   await auth.enable()
   for (const name of ['read', 'readwrite']) {
     const page = await open(`${url}#/tables`)
-    await page.getByLabel('User').fill(name)
-    await page.getByLabel('Password').fill(name)
-    await confirm(page, 'Sign in')
+    await signIn(page, name)
     await page.getByRole('switch').check()
     await follow(page, 'desk/')
     await page.getByRole('link', { name: 'users' }).click()
+    if (name === 'read') {
+      await page.getByRole('button', { name: 'New row', disabled: true }).waitFor()
+      continue
+    }
     await editRow(page, 'ada', 'Byron', 'Lovelace')
-    await press(page, 'Save')
-    await sees(page, name === 'read' ? 'permission denied' : '"Ada Lovelace"')
+    await confirm(page, 'Save')
+    await sees(page, '"Ada Lovelace"')
   }
 })
