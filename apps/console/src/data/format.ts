@@ -37,11 +37,6 @@ export function ago(ms: number): string {
   return ms < 10_000 ? 'just now' : `${duration(ms)} ago`
 }
 
-/** Replaces ASCII control characters with their symbols, such as ␍ for a carriage return. */
-export function visible(text: string): string {
-  return text.replaceAll(/[^ -\uffff]/g, (each) => String.fromCharCode(0x2400 + each.charCodeAt(0)))
-}
-
 export function keyRange({ from = '', to }: KeyRange): string {
   return to === undefined ? `from ${from} onwards` : `from ${from} to ${to} (exclusive)`
 }

@@ -1,11 +1,16 @@
 import type { Cell } from '../api.ts'
-import { visible } from '../data/format.ts'
+import { VisibleText } from '../parts/layout.tsx'
 
 const ESCAPE = /\\(?:u[\da-fA-F]{4}|["\\/bfnrt])/g
 
 /** Renders a value preview in a cell. Strings are unquoted, and colour indicates the type. */
 export function Json({ text }: { text: string }) {
-  if (/^"[^"]/.test(text)) return <bdi>{visible(unquote(text))}</bdi>
+  if (/^"[^"]/.test(text))
+    return (
+      <bdi>
+        <VisibleText text={unquote(text)} />
+      </bdi>
+    )
   return <bdi class={/^(?:[[{"]|null$)/.test(text) ? 'nested' : 'literal'}>{text}</bdi>
 }
 

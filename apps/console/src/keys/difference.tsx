@@ -1,8 +1,7 @@
 import { structuredPatch } from 'diff'
 import { useMemo } from 'preact/hooks'
 import type { Base64 } from '../api.ts'
-import { visible } from '../data/format.ts'
-import { Notice } from '../parts/layout.tsx'
+import { Notice, VisibleText } from '../parts/layout.tsx'
 import { fromBase64 } from './encodings.ts'
 import { formatted } from './formats.ts'
 import { Value } from './value.tsx'
@@ -40,7 +39,7 @@ export function Difference({ before, after }: { before: Base64; after: Base64 })
             const Line = ({ '+': 'ins', '-': 'del' } as const)[line.charAt(0)] ?? 'span'
             return (
               <Line>
-                {line[0]} {line.slice(1).replaceAll('\r', visible)}
+                {line[0]} <VisibleText text={line.slice(1)} />
               </Line>
             )
           })}

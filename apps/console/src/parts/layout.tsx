@@ -115,6 +115,15 @@ export function Choice<Option extends string>(props: {
   )
 }
 
+/** Renders text with a badge, such as `\r`, for each ASCII control character except tab. */
+export function VisibleText({ text }: { text: string }) {
+  return text
+    .split(/([^\t -\uffff])/)
+    .map((part, at) =>
+      at % 2 === 0 ? part : <span class="badge">{JSON.stringify(part).slice(1, -1)}</span>,
+    )
+}
+
 /** Renders a key as breadcrumbs. */
 export function Path({ path, hrefOf }: { path: Key; hrefOf: (prefix: Key) => string }) {
   if (path === '') return <>All keys</>
