@@ -6,16 +6,16 @@ import { onTestFinished } from 'vitest'
 import {
   type KvStateMachine,
   kvStateMachine,
-  type RunningKvStore,
+  type FullKvStore,
   type KvStoreOptions,
   startKvStore,
 } from '../src/index.ts'
 
 interface Member {
   readonly id: string
-  readonly node: RunningKvStore['node']
+  readonly node: FullKvStore['node']
   readonly stateMachine: KvStateMachine
-  readonly kv: RunningKvStore
+  readonly kv: FullKvStore
 }
 
 interface Cluster extends Member {

@@ -29,6 +29,25 @@ describe('on disk', () => {
     expect([own.reads > before[0]!, other.reads]).toEqual([true, before[1]])
   })
 
+  test('only the calling member reads the previous values of a delete', async () => {
+    const { kv, leader, own, other } = await start()
+    const before = [own.reads, other.reads]
+    const { previous } = await kv.delete({ prefix: 'files/' }, { previous: true })
+    expect(previous?.map(({ text }) => text.length)).toEqual(Array(20).fill(1_000))
+    await leader.node.read()
+    expect([own.reads > before[0]!, other.reads]).toEqual([true, before[1]])
+  })
+
+  test('if the previous values cannot be read, the error says that the delete was applied', async () => {
+    const { kv, own, leader } = await start()
+    own.delay = () => Promise.reject(new Error('a read failed'))
+    await expect(kv.delete({ prefix: 'files/' }, { previous: true })).rejects.toMatchObject({
+      code: 'OUTCOME_UNKNOWN',
+      message: expect.stringContaining('was applied at revision 22'),
+    })
+    expect(await leader.kv.get('files/0')).toBeNull()
+  })
+
   test('the other members read at most 16 KiB for the small gets of each transaction', async () => {
     const { kv, leader, other } = await start()
     const readsFor = async (count: number): Promise<number> => {
@@ -94,12 +113,14 @@ describe('on disk', () => {
   })
 })
 
-test('a page at an earlier revision does not count the range', async () => {
+test('a later page at an earlier revision does not count the range', async () => {
   const { kv, stateMachine } = await startCluster()
   for (const key of 'abcd') await kv.put(key, '')
   const request = { key: Buffer.from('a'), rangeEnd: Buffer.from('z'), limit: 1, revision: 4 }
   expect(stateMachine.range(request)).toMatchObject({ count: 3, more: true })
-  expect(stateMachine.range(toRange({ from: 'a' }, { limit: 1, revision: 4 }))).toMatchObject({
+  expect(
+    stateMachine.range(toRange({ from: 'a' }, { limit: 1, revision: 4, after: '0' })),
+  ).toMatchObject({
     count: 2,
     more: true,
   })

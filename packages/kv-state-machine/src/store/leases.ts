@@ -1,17 +1,26 @@
-/** Grants, renews and revokes leases. */
-import type { Environment } from '@coracle/raft-core'
+/** Grants, renews, revokes and reads leases. */
+import type { Environment, RaftNode } from '@coracle/raft-core'
 import { checkInteger } from '@coracle/raft-core/checks'
+import type { KvStateMachine } from '../machine/contract.ts'
+import type { LeaseDeadlines } from '../maintenance/lease-deadlines.ts'
 import { MAX_LEASE_TTL, minLeaseTtl } from '../maintenance/lease-expiry.ts'
-import type { KvLease, KvStore } from './contract.ts'
+import type { FullKvStore, KvLease } from './contract.ts'
 import type { Execute } from './execute.ts'
 import { KvError } from './kv-error.ts'
-import { checkOptions, toLeaseId } from './requests.ts'
+import { toBase64 } from './pair.ts'
+import { checkOptions, flag, toLeaseId } from './requests.ts'
 
 export function createLeases(
   execute: Execute,
-  options: { readonly environment: Environment; readonly electionTimeoutMs: number },
-): KvStore['leases'] {
-  const { environment, electionTimeoutMs } = options
+  deadlines: LeaseDeadlines,
+  options: {
+    readonly node: Pick<RaftNode, 'read'>
+    readonly stateMachine: KvStateMachine
+    readonly environment: Environment
+    readonly electionTimeoutMs: number
+  },
+): FullKvStore['leases'] {
+  const { node, stateMachine, environment, electionTimeoutMs } = options
   // Start at a random lease id to avoid collisions across members and restarts.
   let lastId = BigInt(Math.floor(environment.random() * 2 ** 62))
   return {
@@ -47,11 +56,26 @@ export function createLeases(
         if (!(error instanceof KvError) || error.code !== 'LEASE_NOT_FOUND') throw error
       }
     },
+    async get(lease, reading = {}) {
+      checkOptions(reading, 'keys')
+      const [id, wantsKeys] = [toLeaseId(lease), flag(reading, 'keys')]
+      await node.read(reading)
+      const timed = deadlines.get(id)
+      if (timed === null) return null
+      const { ttl } = timed.lease
+      // A leader change can extend the deadline beyond the TTL.
+      const seconds = Math.floor((timed.deadline - environment.now()) / 1_000)
+      const remainingTtl = Math.min(Math.max(seconds, 0), ttl)
+      const pooled = wantsKeys ? stateMachine.keysOfLease(id) : []
+      const keys = pooled.map((key) => new Uint8Array(key))
+      const details = (): object => ({ remainingTtl, keys: keys.map(toBase64) })
+      return withJson({ id, ttl, remainingTtl, keys }, details)
+    },
   }
 }
 
 /** Adds a hidden `toJSON` method, because JSON has no bigint. */
-export function withJson<Lease extends KvLease>(lease: Lease): Lease {
-  const value = (): object => ({ id: String(lease.id), ttl: lease.ttl })
+export function withJson<Lease extends KvLease>(lease: Lease, details?: () => object): Lease {
+  const value = (): object => ({ id: String(lease.id), ttl: lease.ttl, ...details?.() })
   return Object.defineProperty(lease, 'toJSON', { value, writable: true, configurable: true })
 }

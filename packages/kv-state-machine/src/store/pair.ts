@@ -160,8 +160,6 @@ class Pair implements KvPair {
   }
 
   toJSON(): object {
-    const toBase64 = (bytes: Uint8Array): string =>
-      btoa(Array.from(bytes, (byte) => String.fromCharCode(byte)).join(''))
     return { ...toPrintable(this, toBase64), lease: String(this.lease) }
   }
 
@@ -169,6 +167,10 @@ class Pair implements KvPair {
   [Symbol.for('nodejs.util.inspect.custom')](): object {
     return toPrintable(this, (bytes) => bytes)
   }
+}
+
+export function toBase64(bytes: Uint8Array): string {
+  return btoa(Array.from(bytes, (byte) => String.fromCharCode(byte)).join(''))
 }
 
 function toPrintable(pair: KeyValue, formatBytes: (bytes: Uint8Array) => unknown): object {
