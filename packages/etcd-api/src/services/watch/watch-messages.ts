@@ -6,10 +6,13 @@ import type { ServiceContext } from '../context/context.ts'
 import { type Encoded, countBytes } from '../../protocol/encoded.ts'
 import { keyValue } from '../../protocol/key-value.ts'
 import { encodeEvents } from '../../protocol/key-value-encoding.ts'
-import { splitBatch } from './long-batch.ts'
+import { isLong, splitBatch } from './long-batch.ts'
 import { fragments } from './watch-fragments.ts'
 
 const responses = codecOf('etcdserverpb.WatchResponse')
+
+/** A batch with more events gets one buffer, because writing a chunk has a cost for each watcher. */
+const MAX_CHUNKS = 16
 
 /**
  * Encodes watch responses. Events are encoded only once, however many watchers receive them.
@@ -30,6 +33,8 @@ export class WatchMessages {
    * on an idle store, where the cache is never cleared but new watchers keep adding events to it.
    */
   #encoded = new WeakMap<WatchEvent, Uint8Array>()
+  /** A cache of the batches that have one buffer, by their events, which watchers share. */
+  readonly #joined = new WeakMap<WatchBatch['events'], Uint8Array>()
   /** A cache of encoded event chunks. Each chunk is looked up by its first event. */
   readonly #parts = new WeakMap<WatchEvent, EncodedPart>()
 
@@ -53,14 +58,20 @@ export class WatchMessages {
     return [this.#header, id, ...this.#events]
   }
 
-  /** Encodes a batch as fragments below the request size limit. */
-  *pieces(id: bigint, batch: WatchBatch): Generator<Uint8Array> {
+  /** Whether a batch must be encoded with {@link long}. */
+  isLong(batch: WatchBatch): boolean {
+    return !this.#joined.has(batch.events) && isLong(batch)
+  }
+
+  /** Splits the `message` of a batch into fragments below the request size limit. */
+  *pieces(id: bigint, batch: WatchBatch, message: Encoded): Generator<Encoded> {
+    const { maxRequestBytes } = this.#context.options.limits
+    if (batch.events.length < 2 || countBytes(message) < maxRequestBytes) return yield message
     const whole: Init<wire.WatchResponse> = {
       header: this.#context.header(batch.revision),
       watch_id: fromBigInt(id),
       events: batch.events.map(toWireEvent),
     }
-    const { maxRequestBytes } = this.#context.options.limits
     for (const piece of fragments(whole, maxRequestBytes)) yield responses.encode(piece)
   }
 
@@ -104,11 +115,13 @@ export class WatchMessages {
     this.#batch = batch
     this.#header = responses.encode({ header: this.#context.header(batch.revision) })
     const { events, revision } = batch
-    // Skip the cache for historical events, which are rarely shared between watchers.
+    // Historical events are shared only as whole batches.
     const isHistory = events[0]?.kv.modRevision !== revision
-    this.#events = isHistory
-      ? [encodeEvents(events)]
-      : events.map((event) => this.#encodedEvent(event))
+    if (isHistory || events.length > MAX_CHUNKS) {
+      const bytes = this.#joined.get(events) ?? encodeEvents(events)
+      this.#joined.set(events, bytes)
+      this.#events = [bytes]
+    } else this.#events = events.map((event) => this.#encodedEvent(event))
   }
 
   /** Encodes one event as a `WatchResponse.events` field, using the cache if possible. */

@@ -21,7 +21,7 @@ import type { EventCounts } from '../metrics/watch-metrics.ts'
 import type { Encoded } from '../../protocol/encoded.ts'
 import * as errors from '../../protocol/errors.ts'
 import type { EtcdError } from '../../protocol/errors.ts'
-import { isLong, splitBatch } from './long-batch.ts'
+import { splitBatch } from './long-batch.ts'
 import type { WatchMessages } from './watch-messages.ts'
 import type { WatchQueue } from './watch-queue.ts'
 
@@ -265,11 +265,12 @@ class Subscription implements WatchSink {
     if (!this.permission.holds) return this.#session.interrupt()
     this.#isIdle = false
     const { messages, counts, queue } = this.#session.outlet
-    if (isLong(batch)) return queue.sendLong(this.#long(batch), batch.events.length)
+    if (messages.isLong(batch)) return queue.sendLong(this.#long(batch), batch.events.length)
     if (this.#prevKv) counts.previous += replacements(batch.events)
     const { length } = batch.events
-    if (this.#fragment) queue.sendFragments(messages.pieces(this.#id, batch), length)
-    else queue.send(messages.events(this.#encodedId, batch), length)
+    const message = messages.events(this.#encodedId, batch)
+    if (this.#fragment) queue.sendFragments(messages.pieces(this.#id, batch, message), length)
+    else queue.send(message, length)
   }
 
   *#long(batch: WatchBatch): Task<readonly Encoded[]> {

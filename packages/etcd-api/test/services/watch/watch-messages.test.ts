@@ -72,6 +72,37 @@ test('shares encoded events between watchers', async () => {
   expect(new Set(events).size).toBe(4)
 })
 
+test('writes a large transaction as one shared buffer, also if fragments are allowed', async () => {
+  await using harness = await startHarness()
+  const { node, stateMachine } = harness
+  const parts = { node, stateMachine, cluster: { id: 1n }, member: { id: 1n } }
+  await using services = createEtcdServices(parts)
+  const watch = services.rpcs.get('/etcdserverpb.Watch/Watch')
+  if (watch?.kind !== 'duplex') throw new Error('there is no Watch')
+  const written: Encoded[] = []
+  for (const fragment of [false, true, false, true]) {
+    const call = new FakeCall<object, object>()
+    watch.call(call)
+    for (const end of 'yz') {
+      const create = { key: text('a'), range_end: text(end), fragment }
+      call.ask(requests.decode(requests.encode({ create_request: create })))
+    }
+    call.write = (message) => written.push(message as Encoded) > 0
+  }
+  const success = Array.from({ length: 500 }, (_, at) => ({
+    type: 'put' as const,
+    request: { key: text(`k${at}`), value: text('v') },
+  }))
+  const data = encodeCommand({ type: 'txn', request: { compare: [], success, failure: [] } })
+  stateMachine.apply([{ index: 1, term: 1, data }])
+  const counts = written.map(
+    (each) => (plain(responses.decode(joined(each))) as Message).events.length,
+  )
+  expect(counts).toEqual(Array(8).fill(500))
+  const buffers = written.flatMap((each) => [each].flat().filter(({ length }) => length > 500))
+  expect([buffers.length, new Set(buffers).size]).toEqual([8, 2])
+})
+
 test('does not leak encoded events from short-lived watchers', LONG, async () => {
   await using harness = await startHarness()
   const { node, stateMachine, client } = harness
