@@ -181,9 +181,9 @@ test('a revision is delivered as soon as its last change is read', async () => {
 test('the work per event-loop iteration does not grow with the number of watchers', async () => {
   const machine = kvStateMachine({ replayPerTurn: 12 })
   const { stream, turns } = opened(machine)
-  const all = Array.from({ length: 4 }, () => watch(stream, allKeys()))
+  const all = Array.from({ length: 12 }, () => watch(stream, allKeys()))
   await machine.restore(writeUpTo(5).snapshot())
-  for (let count = 0; count < 2; count++) turns.take()
+  turns.take()
   for (const { events } of all) expect(events).toEqual(eventsOf(2, 2))
 })
 

@@ -10,7 +10,6 @@ import {
   planKey,
   type Span,
 } from './history.ts'
-import { IntervalIndex } from './interval-index.ts'
 import { ReplayBatch } from './replay-batch.ts'
 import { RoundRobin } from './round-robin.ts'
 import type { TaskSource } from './task-runner.ts'
@@ -67,7 +66,6 @@ export class Replay implements TaskSource {
    * not change while a batch is being read.
    */
   readonly #scanners = new Set<Watch>()
-  readonly #scannersByKey = new IntervalIndex<Watch>()
   #serveSlowestNext = false
 
   constructor(hub: Published, pace: ReplayLimits) {
@@ -114,10 +112,8 @@ export class Replay implements TaskSource {
   #slowestScanner(): Watch | undefined {
     let last: Watch | undefined
     for (const watch of this.#scanners) {
-      if (!watch.isReading) {
-        this.#scanners.delete(watch)
-        this.#scannersByKey.remove(watch.bounds, watch)
-      } else if (last === undefined || watch.next < last.next) last = watch
+      if (!watch.isReading) this.#scanners.delete(watch)
+      else if (last === undefined || watch.next < last.next) last = watch
     }
     return last
   }
@@ -134,7 +130,7 @@ export class Replay implements TaskSource {
       watch.failAsCompacted(store.compactRevision)
       return 0
     }
-    const { bounds } = watch
+    const { bounds, members } = watch.group
     const from = store.endOfRevision(watch.next - 1)
     const span = {
       from,
@@ -148,20 +144,15 @@ export class Replay implements TaskSource {
       const readers = [...this.#scanners].filter(
         (each) => each.isReading && each.next >= watch.next,
       )
-      return yield* this.#read(
-        watch,
-        new ReplayBatch(readers, this.#scannersByKey),
-        planAll(store, span),
-      )
+      return yield* this.#read(watch, new ReplayBatch(readers), planAll(store, span))
     }
     const { window, steps } = bounds.single
       ? { window: planKey(store, bounds.from, span), steps: 0 }
       : planInterval(store, bounds, span)
     const cost = Math.floor(steps / STEPS_PER_CHANGE)
-    if (window !== null) return cost + (yield* this.#read(watch, ReplayBatch.of(watch), window))
-    // The range is too expensive for index lookups, so switch this watcher to log scanning.
-    this.#scanners.add(watch)
-    this.#scannersByKey.add(bounds, watch)
+    if (window !== null) return cost + (yield* this.#read(watch, new ReplayBatch([watch]), window))
+    // The range is too expensive for index lookups, so switch its watchers to log scanning.
+    for (const member of members) if (member.isReading) this.#scanners.add(member)
     return cost
   }
 
@@ -207,15 +198,19 @@ export class Replay implements TaskSource {
     const isAll = revision === this.#hub.published
     batch.deliver(revision, isAll && !this.#hub.isWithinRevision)
     // Compute the batch's cost. A full batch uses the entire budget for this event-loop iteration.
-    // The cost of a partial batch is based on its change count or its byte size, whichever gives
-    // the higher cost.
+    // The cost of a partial batch is based on its number of changes, bytes or watchers, whichever
+    // gives the highest cost.
     if (!isAll || first.isTruncated) return changesPerTurn
-    return Math.max(first.length, Math.floor((changesPerTurn * first.bytes) / batchBytes))
+    return Math.max(
+      first.length,
+      batch.size,
+      Math.floor((changesPerTurn * first.bytes) / batchBytes),
+    )
   }
 
   #planRest(leader: Watch, span: Span): HistoryWindow {
     const { store } = this.#hub
-    const { bounds } = leader
+    const { bounds } = leader.group
     if (bounds.single) return planKey(store, bounds.from, span)
     const own = this.#scanners.has(leader) ? null : planInterval(store, bounds, span).window
     return own ?? planAll(store, span)

@@ -6,14 +6,15 @@ import { BATCH_SIZE } from '../tasks/batch-size.ts'
 import { finish, type IoTask, type Task } from '../tasks/task.ts'
 import { BookmarkRequests } from './bookmark-requests.ts'
 import { toEvent, fetchChanges, type FetchedChange, planAll } from './history.ts'
-import { IntervalIndex } from './interval-index.ts'
 import { type Published, Replay, type ReplayLimits } from './replay.ts'
 import { RoundRobin } from './round-robin.ts'
 import { TaskRunner, type TaskSource } from './task-runner.ts'
+import { excludes, type WatchGroup, WatchGroups } from './watch-groups.ts'
 import type {
   WatchBatch,
   WatchCounts,
   WatchEvent,
+  WatchRequest,
   WatchStream,
   WatchStreamOptions,
 } from './watch.ts'
@@ -38,11 +39,11 @@ import { type Hub, Stream, type Watch } from './watcher.ts'
  *    being collected, it reads that revision from history.
  */
 export class WatchHub implements Hub, Published, TaskSource {
+  /** How many batches were delivered to up-to-date watchers. */
+  deliveries: number = 0
   readonly #pace: ReplayLimits
-  readonly #index = new IntervalIndex<Watch>()
+  readonly #groups = new WatchGroups<Watch>()
   readonly #streams = new RoundRobin<Stream>()
-  /** Watchers that requested prevKv. */
-  readonly #withPrevKv = new IntervalIndex<Watch>()
   readonly #bookmarkRequests = new BookmarkRequests()
   readonly #replay: Replay
   readonly #replaying: TaskRunner
@@ -66,8 +67,8 @@ export class WatchHub implements Hub, Published, TaskSource {
    * being collected.
    */
   #compacted: number
-  /** Streams with pending events in the current revision. */
-  readonly #matched: Stream[] = []
+  /** Groups with pending events in the current revision. */
+  readonly #matched: WatchGroup<Watch>[] = []
   /** A generation counter, incremented to invalidate in-flight disk reads. */
   #epoch = 0
   /** True if event delivery is lagging because of a slow disk read. */
@@ -116,7 +117,7 @@ export class WatchHub implements Hub, Published, TaskSource {
   counts(): WatchCounts {
     let behind = 0
     for (const stream of this.#streams) behind += stream.behind.size
-    return { streams: this.#streams.size, watchers: this.#index.size, behind }
+    return { streams: this.#streams.size, watchers: this.#groups.size, behind }
   }
 
   get bookmark(): number | null {
@@ -132,7 +133,7 @@ export class WatchHub implements Hub, Published, TaskSource {
   /** Delivers the last command's events to watchers. Called after each command. */
   publish(): void {
     if (!this.hasWork) return
-    if (this.#index.size === 0) this.#skip()
+    if (this.#groups.size === 0) this.#skip()
     else finish(this.publishInBatches())
   }
 
@@ -141,7 +142,7 @@ export class WatchHub implements Hub, Published, TaskSource {
    * delivery continues in the background.
    */
   *publishInBatches(): Task<void> {
-    if (this.#index.size === 0) return
+    if (this.#groups.size === 0) return
     const runner = this.#publishing
     if (this.#store.revision === this.#published + 1) {
       // Pause background delivery while this loop runs. Otherwise, watchers could receive events
@@ -177,7 +178,7 @@ export class WatchHub implements Hub, Published, TaskSource {
     this.#discardCollected()
     this.#isDelayed = false
     this.#store = store
-    if (this.#index.size === 0) return this.#skip()
+    if (this.#groups.size === 0) return this.#skip()
     // Avoid redelivering events if the restored store is at an older revision.
     if (store.revision < published) this.#rewind(published)
     this.#restartCollecting()
@@ -185,26 +186,27 @@ export class WatchHub implements Hub, Published, TaskSource {
     this.#replaying.wake()
   }
 
+  join(request: WatchRequest, watch: Watch): WatchGroup<Watch> {
+    if (this.#groups.size === 0 && !this.#publishing.isSuspended) this.#skip()
+    return this.#groups.join(request, watch)
+  }
+
   add(watch: Watch): void {
-    if (this.#index.size === 0 && !this.#publishing.isSuspended) this.#skip()
     // By default, a watcher starts after the last revision visible to readers. A revision whose
     // events are still being delivered is not visible yet, so the new watcher must receive those
     // events.
     const seen = this.#publishing.isSuspended ? this.#published : this.#store.revision
     watch.next = watch.start > 0 ? watch.start : seen + 1
-    this.#index.add(watch.bounds, watch)
-    if (watch.prevKv) this.#withPrevKv.add(watch.bounds, watch)
     // Restart any read that is in flight. It began before this watcher existed, so it may not load
     // the previous values that the watcher needs.
-    if (watch.prevKv && watch.next <= this.#store.revision) this.#epoch += 1
+    if (watch.group.prevKv && watch.next <= this.#store.revision) this.#epoch += 1
     // If live delivery has already reached the start revision, the watcher must catch up from
     // history to avoid missing events.
     if (watch.next <= this.#collecting) watch.fallBehind(watch.next)
   }
 
   remove(watch: Watch): void {
-    this.#index.remove(watch.bounds, watch)
-    if (watch.prevKv) this.#withPrevKv.remove(watch.bounds, watch)
+    this.#groups.leave(watch.group, watch)
   }
 
   removeStream(stream: Stream): void {
@@ -238,9 +240,7 @@ export class WatchHub implements Hub, Published, TaskSource {
 
   #discardCollected(): void {
     this.#epoch += 1
-    for (const stream of this.#matched)
-      for (let watch = stream.takeMatches(); watch !== null; watch = watch.takeNextMatch())
-        watch.collected = null
+    for (const group of this.#matched) group.collected = null
     this.#matched.length = 0
   }
 
@@ -281,7 +281,7 @@ export class WatchHub implements Hub, Published, TaskSource {
       changes = yield* fetchChanges(
         store,
         window,
-        (key) => isValid() && this.#withPrevKv.covers(key),
+        (key) => isValid() && this.#groups.withPrevKv.covers(key),
       )
     } catch {
       // Let each watcher catch up from history instead. The read error then affects only the
@@ -296,11 +296,12 @@ export class WatchHub implements Hub, Published, TaskSource {
         cost = 0
       }
       // A change from a new revision means that the previous revision is complete.
+      const { deliveries } = this
       if (isValid() && change.main !== this.#collecting) this.#deliver(this.#collecting)
       if (!isValid()) return
       this.#collecting = change.main
       this.#position = from = change.sequence + 1
-      cost += Math.max(this.#collect(change), 1)
+      cost += Math.max(this.#collect(change), 1) + this.deliveries - deliveries
     }
     if (!window.isTruncated) this.#deliver(revision)
     else if (from >= store.endOfRevision(this.#collecting)) this.#deliver(this.#collecting)
@@ -324,29 +325,40 @@ export class WatchHub implements Hub, Published, TaskSource {
     this.#replaying.wake()
   }
 
-  /** Queues a change's event for all matching watchers and returns how many matched. */
+  /** Queues a change's event for all matching groups and returns how many matched. */
   #collect(change: FetchedChange): number {
     let count = 0
-    const { key, main, isDelete } = change
-    // Events are created lazily and shared between watchers.
+    const { key, isDelete } = change
+    // Events are created lazily and shared between groups.
     let bare: WatchEvent[] | null = null
     let full: WatchEvent[] | null = null
-    this.#index.forEach(key, (watch) => {
-      if (watch.isBehind || main < watch.next || watch.excludes(isDelete)) return
-      const { stream } = watch
-      // Do not buffer events for a slow client. It will replay this revision from history.
-      if (stream.isPaused) return watch.fallBehind(main)
+    this.#groups.byKey.forEach(key, (group) => {
+      if (excludes(group, isDelete)) return
       count += 1
-      const events = watch.prevKv
+      const events = group.prevKv
         ? (full ??= [toEvent(change, true)])
         : (bare ??= [toEvent(change, false)])
-      if (watch.collected === null) {
-        if (stream.firstMatch === null) this.#matched.push(stream)
-        stream.match(watch)
-      }
-      collect(watch, events)
+      if (group.collected === null) this.#matched.push(group)
+      collect(group, events)
     })
     return count
+  }
+
+  /** Passes each group's collected events to its up-to-date watchers, and returns their streams. */
+  #assign(revision: number): Stream[] {
+    const streams: Stream[] = []
+    for (const group of this.#matched) {
+      for (const watch of group.members) {
+        if (watch.isBehind || revision < watch.next) continue
+        if (watch.stream.firstMatch === null) streams.push(watch.stream)
+        watch.stream.match(watch)
+        watch.collected = group.collected
+        this.deliveries += 1
+      }
+      group.collected = null
+    }
+    this.#matched.length = 0
+    return streams
   }
 
   /**
@@ -354,13 +366,14 @@ export class WatchHub implements Hub, Published, TaskSource {
    */
   #deliver(revision: number): void {
     assert(revision >= this.#published, 'revisions are published in order')
+    const collected = this.#collecting
     this.#published = revision
     this.#collecting = revision
     // Suppress progress notifications during delivery, so that they cannot overtake undelivered
     // events.
     this.#isPublishing = true
     let batch: WatchBatch = { revision, events: [] }
-    for (const stream of this.#matched) {
+    for (const stream of this.#assign(collected)) {
       let next = stream.takeMatches()
       while (next !== null) {
         const watch = next
@@ -369,24 +382,23 @@ export class WatchHub implements Hub, Published, TaskSource {
         watch.collected = null
         if (watch.isEnded || watch.isBehind) continue
         if (batch.events !== events) batch = { revision, events }
-        // A watcher notified earlier in this loop may have paused the stream.
-        if (stream.isPaused) watch.fallBehind(revision)
+        // Do not buffer events for a slow client. It will replay this revision from history.
+        if (stream.isPaused) watch.fallBehind(collected)
         else watch.deliver(batch)
       }
     }
     this.#isPublishing = false
-    this.#matched.length = 0
     this.#bookmarkRequests.answer(revision, this.#store.revision)
   }
 }
 
 /**
- * Adds an event to a watcher's pending events. An array with a single event is shared between
- * watchers, so it is copied rather than modified.
+ * Adds an event to a group's pending events. An array with a single event is shared between
+ * groups, so it is copied rather than modified.
  */
-function collect(watch: Watch, events: WatchEvent[]): void {
-  const { collected } = watch
-  if (collected === null) watch.collected = events
-  else if (collected.length === 1) watch.collected = [...collected, ...events]
+function collect(group: WatchGroup<Watch>, events: WatchEvent[]): void {
+  const { collected } = group
+  if (collected === null) group.collected = events
+  else if (collected.length === 1) group.collected = [...collected, ...events]
   else collected.push(...events)
 }

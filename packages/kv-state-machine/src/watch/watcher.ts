@@ -8,8 +8,8 @@ import {
 } from '@coracle/raft-core/checks'
 import { completeRangeEnd, completeNumber } from '../commands/arguments.ts'
 import type { Init } from '../commands/inits.ts'
-import { type Bounds, toBounds } from '../engine/key.ts'
 import { RoundRobin } from './round-robin.ts'
+import type { WatchGroup } from './watch-groups.ts'
 import type {
   WatchBatch,
   Watcher,
@@ -30,6 +30,9 @@ export interface Hub {
    * Delays a progress notification until the events of the current revision have been delivered.
    */
   deferBookmark(stream: Stream, listener: (revision: number) => void): void
+  /** Adds a new watcher to its group, and returns that group. */
+  join(request: WatchRequest, watch: Watch): WatchGroup<Watch>
+  /** Determines the first revision of a watcher that has joined its group. */
   add(watch: Watch): void
   remove(watch: Watch): void
   removeStream(stream: Stream): void
@@ -134,8 +137,7 @@ function completeWatch(request: Init<WatchRequest, 'key'>): WatchRequest {
 export class Watch implements Watcher {
   readonly stream: Stream
   readonly sink: WatchSink
-  readonly bounds: Bounds
-  readonly prevKv: boolean
+  readonly group: WatchGroup<Watch>
   /** The requested start revision, or 0. Progress notifications never report a lower revision. */
   start: number
   /**
@@ -146,26 +148,18 @@ export class Watch implements Watcher {
   /** True if the watcher is unsynced and must replay history from `next`. */
   isBehind: boolean = false
   isEnded: boolean = false
-  /**
-   * The events collected for the current revision. Single-event arrays are shared between watchers
-   * and must not be modified.
-   */
-  collected: WatchEvent[] | null = null
+  /** The events of the revision that is being delivered, shared with other watchers. */
+  collected: readonly WatchEvent[] | null = null
   /** Next entry in the stream's list of watchers with pending events. */
   nextMatch: Watch | null = null
-  readonly #excluded: 'none' | 'puts' | 'deletes' | 'all'
   /** Revision of the last delivered batch. */
   #received = 0
 
   constructor(stream: Stream, request: WatchRequest, sink: WatchSink) {
     this.stream = stream
     this.sink = sink
-    this.bounds = toBounds(request)
     this.start = request.startRevision
-    this.prevKv = request.prevKv
-    const { noPut, noDelete } = request
-    if (noPut) this.#excluded = noDelete ? 'all' : 'puts'
-    else this.#excluded = noDelete ? 'deletes' : 'none'
+    this.group = stream.hub.join(request, this)
   }
 
   get bookmark(): number | null {
@@ -181,11 +175,6 @@ export class Watch implements Watcher {
   /** Whether the watcher needs historical events and its stream is not paused. */
   get isReading(): boolean {
     return this.isBehind && !this.stream.isPaused
-  }
-
-  excludes(isDelete: boolean): boolean {
-    if (this.#excluded === 'none') return false
-    return this.#excluded === 'all' || (this.#excluded === 'deletes') === isDelete
   }
 
   /** Delivers a batch to the sink. Used for both live and replayed events. */
