@@ -5,6 +5,7 @@ import { PairsGoneError, type PlannedPairs } from '../src/engine/pairs.ts'
 import { kvStateMachine } from '../src/index.ts'
 import { fetchPairs } from '../src/store/pair.ts'
 import { Watches } from '../src/store/watches.ts'
+import { WorkBudget } from '../src/store/work-budget.ts'
 import { applyPut, bytes, read } from './requests.ts'
 
 /** A lazily loaded result with two batches of one pair. `fetch` simulates each disk read. */
@@ -27,7 +28,7 @@ describe('reading a result from disk', () => {
   test('the files of a result are pinned only while it is read', async () => {
     const pinsDuringReads: number[] = []
     const result = lazyResult(() => pinsDuringReads.push(result.pins))
-    const pairs = await fetchPairs(result, virtualTime(), {})
+    const pairs = await fetchPairs(result, new WorkBudget(virtualTime(), 100), {})
     expect(pairs.map(({ keyText }) => keyText)).toEqual(['a', 'b'])
     expect(pinsDuringReads).toEqual([1, 1])
     expect(result.pins).toBe(0)
@@ -36,7 +37,9 @@ describe('reading a result from disk', () => {
   test('an aborted read stops at the next batch and unpins its files', async () => {
     const abort = new AbortController()
     const result = lazyResult(() => abort.abort(new Error('cancelled')))
-    await expect(fetchPairs(result, virtualTime(), abort)).rejects.toThrow('cancelled')
+    await expect(fetchPairs(result, new WorkBudget(virtualTime(), 100), abort)).rejects.toThrow(
+      'cancelled',
+    )
     expect(result.pins).toBe(0)
   })
 
@@ -44,7 +47,7 @@ describe('reading a result from disk', () => {
     const result = lazyResult(() => {
       throw new PairsGoneError('a snapshot replaced the state')
     })
-    await expect(fetchPairs(result, virtualTime(), {})).rejects.toMatchObject({
+    await expect(fetchPairs(result, new WorkBudget(virtualTime(), 100), {})).rejects.toMatchObject({
       code: 'UNAVAILABLE',
     })
     expect(result.pins).toBe(0)

@@ -9,6 +9,7 @@ import type { Execute } from './execute.ts'
 import { KvError } from './kv-error.ts'
 import { toBase64 } from './pair.ts'
 import { checkOptions, flag, toLeaseId } from './requests.ts'
+import type { WorkBudget } from './work-budget.ts'
 
 export function createLeases(
   execute: Execute,
@@ -17,10 +18,11 @@ export function createLeases(
     readonly node: Pick<RaftNode, 'read'>
     readonly stateMachine: KvStateMachine
     readonly environment: Environment
+    readonly budget: WorkBudget
     readonly electionTimeoutMs: number
   },
 ): FullKvStore['leases'] {
-  const { node, stateMachine, environment, electionTimeoutMs } = options
+  const { node, stateMachine, environment, budget, electionTimeoutMs } = options
   // Start at a random lease id to avoid collisions across members and restarts.
   let lastId = BigInt(Math.floor(environment.random() * 2 ** 62))
   return {
@@ -67,7 +69,8 @@ export function createLeases(
       const seconds = Math.floor((timed.deadline - environment.now()) / 1_000)
       const remainingTtl = Math.min(Math.max(seconds, 0), ttl)
       const pooled = wantsKeys ? stateMachine.keysOfLease(id) : []
-      const keys = pooled.map((key) => new Uint8Array(key))
+      const keys: Uint8Array[] = []
+      await budget.forEach(pooled, (key) => keys.push(new Uint8Array(key)))
       const details = (): object => ({ remainingTtl, keys: keys.map(toBase64) })
       return withJson({ id, ttl, remainingTtl, keys }, details)
     },

@@ -1,11 +1,12 @@
-import { type Environment, RaftError, type Waiting } from '@coracle/raft-core'
+import { RaftError, type Waiting } from '@coracle/raft-core'
 import { nextTurn } from '@coracle/raft-core/internal'
 import { BytePool, MAX_ON_HEAP_BYTES } from '../bytes/byte-pool.ts'
 import type { KeyValue } from '../commands/types.ts'
+import { toKey } from '../engine/key.ts'
 import { isPlanned, type Pairs, PairsGoneError } from '../engine/pairs.ts'
 import { BATCH_SIZE } from '../tasks/batch-size.ts'
-import { isBatchEnd } from '../tasks/task.ts'
 import type { KvPair } from './contract.ts'
+import type { WorkBudget } from './work-budget.ts'
 
 /** Preserve a leading byte order mark. */
 const decoder = new TextDecoder('utf-8', { ignoreBOM: true })
@@ -27,6 +28,11 @@ function toListedPair(kv: KeyValue): KvPair {
   return new Pair(kv, length > MAX_ON_HEAP_BYTES && length <= pool.maxSharedBytes)
 }
 
+/** The cost of copying a pair, in the units of a {@link WorkBudget}. */
+export function costOfPair({ key, value }: KeyValue): number {
+  return 1 + ((key.length + value.length) >> 10)
+}
+
 /** Returns the pair that a watch would report for a deleted key. */
 export function toDeletedPair(key: Uint8Array, modRevision: number): KvPair {
   const value = new Uint8Array(0)
@@ -35,39 +41,49 @@ export function toDeletedPair(key: Uint8Array, modRevision: number): KvPair {
 
 /** Converts a key to a string losslessly, unlike `keyText`. */
 export function nameOf({ key }: KvPair): string {
+  // A TextDecoder would move a short key off V8's heap.
+  if (key.length <= MAX_ON_HEAP_BYTES && key.every((byte) => byte < 0x80)) return toKey(key)
   const toUnit = (byte: number): string => String.fromCharCode(byte > 0x7f ? 0xdc00 + byte : byte)
   return tryDecode(key) ?? Array.from(key, toUnit).join('')
 }
 
-/** Converts a result. Returns no promise for a small result, which keeps a `get` cheap. */
+/** Converts a small result for which the caller has paid. */
+export function toPairsNow(kvs: readonly KeyValue[]): KvPair[] {
+  return kvs.map(kvs.length > 1 ? toListedPair : toPair)
+}
+
+/** Converts a result. Usually returns no promise for a small result, which keeps a `get` cheap. */
 export function toPairs(
   kvs: Pairs,
-  environment: Environment,
+  budget: WorkBudget,
   waiting: Waiting,
 ): KvPair[] | Promise<KvPair[]> {
-  if (!Array.isArray(kvs) || kvs.length >= BATCH_SIZE) return fetchPairs(kvs, environment, waiting)
-  return kvs.map(kvs.length > 1 ? toListedPair : toPair)
+  if (!Array.isArray(kvs) || kvs.length >= BATCH_SIZE) return fetchPairs(kvs, budget, waiting)
+  let cost = 0
+  for (const kv of kvs) cost += costOfPair(kv)
+  if (cost < BATCH_SIZE && budget.trySpend(cost)) return toPairsNow(kvs)
+  return fetchPairs(kvs, budget, waiting)
 }
 
 /** Reads a large result in batches, so that it does not delay the node's heartbeats. */
 export async function fetchPairs(
   kvs: Pairs,
-  environment: Environment,
+  budget: WorkBudget,
   { signal }: Waiting,
 ): Promise<KvPair[]> {
   const pairs: KvPair[] = []
-  if (!isPlanned(kvs)) {
-    for (const kv of kvs) if (isBatchEnd(pairs.push(toListedPair(kv)))) await nextTurn(environment)
-    return pairs
-  }
+  const convert = kvs.length === 1 ? toPair : toListedPair
+  const add = (list: Pairs): Promise<void> =>
+    budget.forEach(list, (kv) => pairs.push(convert(kv)), costOfPair)
+  if (!isPlanned(kvs)) return await add(kvs).then(() => pairs)
   let unpin = (): void => {}
   try {
     unpin = kvs.pin()
     for (const batch of kvs.batches()) {
       signal?.throwIfAborted()
       await batch.fetch()
-      for (const kv of batch.pairs()) pairs.push(toListedPair(kv))
-      await nextTurn(environment)
+      await add(batch.pairs())
+      await nextTurn(budget.environment)
     }
     return pairs
   } catch (cause) {
