@@ -166,7 +166,11 @@ describe('a mirror', () => {
     await fill(kv, 50_000)
     const work = new Work()
     const { set } = Map.prototype
-    using _ = vi.spyOn(Map.prototype, 'set').mockImplementation(function (this: unknown, key, value) {
+    using _ = vi.spyOn(Map.prototype, 'set').mockImplementation(function (
+      this: unknown,
+      key,
+      value,
+    ) {
       if (value instanceof Object && 'keyText' in value) work.add()
       return Reflect.apply(set, this, [key, value])
     })

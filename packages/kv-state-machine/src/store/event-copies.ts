@@ -61,6 +61,11 @@ export class EventCopies {
   }
 }
 
+/** Whether these buffered events are the consumer's own. The events of a batch are all alike. */
+export function areConverted(events: readonly Buffered[]): boolean {
+  return 'pair' in (events[0] as Buffered)
+}
+
 export function toKvEvent(event: Buffered, hasPrevious: boolean): KvEvent {
   if ('pair' in event) return event
   const { type, prevKv } = event

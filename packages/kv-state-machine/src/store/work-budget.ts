@@ -2,14 +2,15 @@ import type { Environment } from '@coracle/raft-core'
 
 /** The most items that `forEach` pays for in advance, so that it does not wait once per item. */
 export const ITEMS_PER_STEP = 256
+/** A refill is scheduled at this share of the limit, so light work rarely schedules, and never waits. */
+const REFILL_SHARE = 1 / 8
 
 /**
  * Limits the work that many callers do together in one event-loop iteration, so that they cannot
  * delay the node's heartbeats. A unit is about a microsecond, such as copying a small pair or 1 KiB.
  * Once the budget is spent, callers continue in later iterations, in FIFO order.
  *
- * Only a spent budget is refilled, so light work schedules almost nothing. The queue has at most one
- * entry for each waiting call.
+ * The queue has at most one entry for each waiting call.
  */
 export class WorkBudget {
   readonly environment: Pick<Environment, 'schedule'>
@@ -22,15 +23,13 @@ export class WorkBudget {
     this.#limit = limit
   }
 
-  get isSpent(): boolean {
-    return this.#spent >= this.#limit
-  }
-
   /** Pays for work that the caller does now. Returns false if the budget is already spent. */
   trySpend(cost: number): boolean {
-    if (this.isSpent) return false
+    if (this.#spent >= this.#limit) return false
+    const refillAt = this.#limit * REFILL_SHARE
+    const isScheduled = this.#spent >= refillAt
     this.#spent += cost
-    if (this.isSpent) this.environment.schedule(() => this.#refill())
+    if (!isScheduled && this.#spent >= refillAt) this.environment.schedule(() => this.#refill())
     return true
   }
 
