@@ -173,9 +173,10 @@ describe('the progress of watchBatches', () => {
     const watch = kv.watchBatches('key')
     await watch.next()
     const yielded = vi.fn<() => void>()
-    void watch.next().then(yielded)
+    const next = watch.next().then(yielded)
     await sleep(20_000)
     expect(yielded).not.toHaveBeenCalled()
+    await Promise.all([watch.return!(), next])
   })
 
   test('does not overtake the events of a slow consumer', async () => {

@@ -196,15 +196,16 @@ describe('a mirror', () => {
         (name: string) => (work.add(), Map.prototype.delete.call(pairs, name)),
       )
       const deleted = kv.delete(ALL)
+      let closed: Promise<void> | undefined
       const seen = new Set<string>()
       const look = () =>
         seen.add(`${mirror.revision} ${pairs.size} ${pairs.has('k0')} ${[...pairs.keys()].length}`)
       while (work.total < 50_000) {
         if (work.total > 0) look()
-        if (work.total > 0 && fate === 'is closed') void mirror.close()
+        if (work.total > 0 && fate === 'is closed') closed ??= mirror.close()
         await new Promise<void>((resolve) => virtualWorld().environment.schedule(resolve))
       }
-      await deleted
+      await Promise.all([deleted, closed])
       look()
       const isOpen = fate === 'stays open'
       expect([...seen]).toEqual(['51 50000 true 50000', ...(isOpen ? ['52 0 false 0'] : [])])
