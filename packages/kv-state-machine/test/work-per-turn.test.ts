@@ -161,6 +161,14 @@ describe('a mirror', () => {
     expect(failures).toEqual(times(97, () => 'UNAVAILABLE'))
   })
 
+  test('rejects its callers with STOPPED while its store ends many leases', async () => {
+    const { kv } = await startCluster()
+    await Promise.all(times(3_000, () => kv.lease(3_600)))
+    const waiting = (await kv.mirror('key')).reached(2).catch((error: unknown) => error)
+    await kv.close()
+    expect(await waiting).toMatchObject({ code: 'STOPPED' })
+  })
+
   test('fills its Map in steps', LONG, async () => {
     const { kv } = await startCluster()
     await fill(kv, 50_000)
