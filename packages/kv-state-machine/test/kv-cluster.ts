@@ -6,16 +6,16 @@ import { onTestFinished } from 'vitest'
 import {
   type KvStateMachine,
   kvStateMachine,
-  type FullKvStore,
+  type RunningKvStore,
   type KvStoreOptions,
   startKvStore,
 } from '../src/index.ts'
 
 interface Member {
   readonly id: string
-  readonly node: FullKvStore['node']
+  readonly node: RunningKvStore['node']
   readonly stateMachine: KvStateMachine
-  readonly kv: FullKvStore
+  readonly kv: RunningKvStore
 }
 
 interface Cluster extends Member {

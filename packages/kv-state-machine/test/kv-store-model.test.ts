@@ -1,13 +1,12 @@
 /** The calls that `startKvStore` shares with `@coracle/etcd-client`. */
 import { virtualWorld } from '@coracle/test-clock'
-import { describe, expect, expectTypeOf, test, vi } from 'vitest'
+import { describe, expect, test, vi } from 'vitest'
 import { completeRange } from '../src/commands/arguments.ts'
 import {
   decodeCommand,
   durableKvStateMachine,
   encodeCommand,
   type CommandInit,
-  type FullKvStore,
   type KeyValue,
   type KvEvent,
   kvStateMachine,
@@ -194,10 +193,4 @@ describe('the progress of watchBatches', () => {
     }
     expect(events).toBe(10)
   })
-})
-
-test('an implementation of RunningKvStore needs neither compact nor leases.get', () => {
-  expectTypeOf<FullKvStore>().toExtend<RunningKvStore>()
-  expectTypeOf<RunningKvStore>().not.toHaveProperty('compact')
-  expectTypeOf<RunningKvStore['leases']>().not.toHaveProperty('get')
 })

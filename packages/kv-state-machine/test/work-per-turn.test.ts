@@ -221,3 +221,24 @@ describe('a mirror', () => {
     },
   )
 })
+
+test('a burst of puts to many watchers is applied over several iterations', async () => {
+  const { kv, stateMachine } = await startCluster()
+  const work = new Work()
+  using stream = stateMachine.watchStream(virtualWorld().environment)
+  times(500, () => stream.watch(watchRequest('key'), { events: () => work.add(), compacted() {} }))
+  await Promise.all(times(200, () => kv.put('key', '')))
+  expect([work.total, work.peak < 50_000]).toEqual([100_000, true])
+})
+
+test('a store with a million leases rejects a grant', async () => {
+  const { kv, stateMachine } = await startCluster()
+  const size = vi.spyOn(stateMachine, 'currentLeases', 'get')
+  size.mockReturnValue({ ...stateMachine.currentLeases, size: 1_000_000 })
+  await expect(kv.lease(10)).rejects.toMatchObject({
+    code: 'NO_SPACE',
+    message: expect.stringContaining('none was granted'),
+  })
+  size.mockRestore()
+  expect(await kv.leases.grant(10)).toMatchObject({ ttl: 10 })
+})

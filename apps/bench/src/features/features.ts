@@ -1,7 +1,7 @@
 /** The calls of a store and its node, each as a workload that grows with the number of keys. */
 import { randomBytes } from 'node:crypto'
 import { setTimeout as sleep } from 'node:timers/promises'
-import { encodeCommand, restoreKvStore, type RunningKvStore } from '@coracle/kv-state-machine'
+import { restoreKvStore, type RunningKvStore } from '@coracle/kv-state-machine'
 import { type Peer, recoverCluster } from '@coracle/raft-core'
 import { levelStorage } from '@coracle/storage-level'
 
@@ -82,6 +82,9 @@ export const FEATURES: Readonly<Record<string, Feature>> = {
     repeat(size / 10, size / 10, (at) => kv.get(keyOf(at))),
   ),
   range: plain(({ kv }) => kv.range(ITEMS)),
+  'range, keysOnly and countOnly': plain(({ kv }) =>
+    Promise.all([kv.range(ITEMS, { keysOnly: true }), kv.range(ITEMS, { countOnly: true })]),
+  ),
   'range of 1,000 keys, n/1,000 in flight': plain(({ kv, size }) =>
     repeat(size / 1_000, size / 1_000, (at) =>
       kv.range(ITEMS, { after: keyOf(at * 1_000), limit: 1_000 }),
@@ -102,7 +105,7 @@ export const FEATURES: Readonly<Record<string, Feature>> = {
     )
   }),
   'watch of the history': plain(({ kv, size }) =>
-    take(kv.watch(ITEMS, { startRevision: 1 }), size),
+    take(kv.watch(ITEMS, { startRevision: 1, previous: true }), size),
   ),
   'watch, n/20 watchers of one key each': plain(({ kv, size }) =>
     Promise.all([...list(size / 20, (at) => take(kv.watch(keyOf(at)), 1)), fill(kv, size / 20)]),
@@ -131,14 +134,21 @@ export const FEATURES: Readonly<Record<string, Feature>> = {
   'txn of 1,000 deletes': withKeys('b/', ({ kv, size }) =>
     kv.txn({ success: slices(size, 'b/').map((keys) => ({ delete: keys })) }),
   ),
-  'revoke a lease of n keys': async ({ kv, size }) => {
+  'delete with previous': withKeys('p/', ({ kv }) =>
+    kv.delete({ prefix: 'p/' }, { previous: true }),
+  ),
+  'get, renew and revoke a lease of n keys': async ({ kv, size }) => {
     const { id } = await kv.leases.grant(3_600)
     await fill(kv, size, 'c/', id)
-    return () => kv.leases.revoke(id)
+    return async () => {
+      await kv.leases.get(id, { keys: true })
+      await kv.leases.renew(id)
+      await kv.leases.revoke(id)
+    }
   },
   compact: plain(async ({ kv }) => {
     const { revision } = await kv.put('compacted', '')
-    await kv.node.propose(encodeCommand({ type: 'compact', request: { revision } }))
+    await kv.compact(revision, { physical: true })
   }),
   'lease, n/100 that renew themselves': plain(async ({ kv, size }) => {
     const leases = await Promise.all(list(size / 100, () => kv.lease(1)))

@@ -19,8 +19,8 @@ export class KvError extends Error {
   override readonly name = 'KvError'
   readonly code: KvErrorCode
 
-  constructor(code: KvErrorCode) {
-    super(MESSAGES[code] ?? `the request was rejected with ${code}, and had no effect`)
+  constructor(code: KvErrorCode, message: string | undefined = MESSAGES[code]) {
+    super(message ?? `the request was rejected with ${code}, and had no effect`)
     this.code = code
   }
 }

@@ -1,28 +1,30 @@
 /** Grants, renews, revokes and reads leases. */
 import type { Environment, RaftNode } from '@coracle/raft-core'
 import { checkInteger } from '@coracle/raft-core/checks'
-import type { KvStateMachine } from '../machine/contract.ts'
+import type { CooperativeKvStateMachine } from '../machine/cooperative-state-machine.ts'
 import type { LeaseDeadlines } from '../maintenance/lease-deadlines.ts'
-import { MAX_LEASE_TTL, minLeaseTtl } from '../maintenance/lease-expiry.ts'
-import type { FullKvStore, KvLease } from './contract.ts'
+import { MAX_LEASE_TTL, MAX_LEASES, minLeaseTtl } from '../maintenance/lease-expiry.ts'
+import type { RunningKvStore, KvLease } from './contract.ts'
 import type { Execute } from './execute.ts'
 import { KvError } from './kv-error.ts'
 import { toBase64 } from './pair.ts'
 import { checkOptions, flag, toLeaseId } from './requests.ts'
 import type { WorkBudget } from './work-budget.ts'
 
+const TOO_MANY_LEASES = `the store already has ${MAX_LEASES} leases, and none was granted: revoke some, or attach several keys to one lease`
+
 export function createLeases(
   execute: Execute,
   deadlines: LeaseDeadlines,
   options: {
     readonly node: Pick<RaftNode, 'read'>
-    readonly stateMachine: KvStateMachine
+    readonly cooperative: CooperativeKvStateMachine
     readonly environment: Environment
     readonly budget: WorkBudget
     readonly electionTimeoutMs: number
   },
-): FullKvStore['leases'] {
-  const { node, stateMachine, environment, budget, electionTimeoutMs } = options
+): RunningKvStore['leases'] {
+  const { node, cooperative, environment, budget, electionTimeoutMs } = options
   // Start at a random lease id to avoid collisions across members and restarts.
   let lastId = BigInt(Math.floor(environment.random() * 2 ** 62))
   return {
@@ -31,6 +33,7 @@ export function createLeases(
       checkInteger('ttlSeconds', ttlSeconds, 1)
       if (ttlSeconds > MAX_LEASE_TTL)
         throw new RangeError(`ttlSeconds must be at most ${MAX_LEASE_TTL}, not ${ttlSeconds}`)
+      if (deadlines.size >= MAX_LEASES) throw new KvError('NO_SPACE', TOO_MANY_LEASES)
       const ttl = Math.max(ttlSeconds, minLeaseTtl(electionTimeoutMs))
       for (;;) {
         const lease = { id: ++lastId, ttl }
@@ -68,7 +71,7 @@ export function createLeases(
       // A leader change can extend the deadline beyond the TTL.
       const seconds = Math.floor((timed.deadline - environment.now()) / 1_000)
       const remainingTtl = Math.min(Math.max(seconds, 0), ttl)
-      const pooled = wantsKeys ? stateMachine.keysOfLease(id) : []
+      const pooled = wantsKeys ? await cooperative.keysOfLease(id) : []
       const keys: Uint8Array[] = []
       await budget.forEach(pooled, (key) => keys.push(new Uint8Array(key)))
       const details = (): object => ({ remainingTtl, keys: keys.map(toBase64) })

@@ -2,7 +2,6 @@ import { RaftError, type Waiting } from '@coracle/raft-core'
 import { nextTurn } from '@coracle/raft-core/internal'
 import { BytePool, MAX_ON_HEAP_BYTES } from '../bytes/byte-pool.ts'
 import type { KeyValue } from '../commands/types.ts'
-import { toKey } from '../engine/key.ts'
 import { isPlanned, type Pairs, PairsGoneError } from '../engine/pairs.ts'
 import { BATCH_SIZE } from '../tasks/batch-size.ts'
 import type { KvPair } from './contract.ts'
@@ -41,8 +40,6 @@ export function toDeletedPair(key: Uint8Array, modRevision: number): KvPair {
 
 /** Converts a key to a string losslessly, unlike `keyText`. */
 export function nameOf({ key }: KvPair): string {
-  // A TextDecoder would move a short key off V8's heap.
-  if (key.length <= MAX_ON_HEAP_BYTES && key.every((byte) => byte < 0x80)) return toKey(key)
   const toUnit = (byte: number): string => String.fromCharCode(byte > 0x7f ? 0xdc00 + byte : byte)
   return tryDecode(key) ?? Array.from(key, toUnit).join('')
 }

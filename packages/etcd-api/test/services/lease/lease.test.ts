@@ -2,7 +2,7 @@ import { codecOf } from '@coracle/etcd-protocol'
 import { Client, credentials } from '@grpc/grpc-js'
 import { type Environment, RaftError, systemEnvironment } from '@coracle/raft-core'
 import { LONG } from '@coracle/tooling-vitest/long'
-import { afterEach, beforeEach, describe, expect, test } from 'vitest'
+import { afterEach, beforeEach, describe, expect, test, vi } from 'vitest'
 import { type Harness, plain, startHarness, text } from '../../support/harness.ts'
 
 let harness: Harness
@@ -94,6 +94,18 @@ describe('LeaseGrant', () => {
       code: 11,
       details: 'etcdserver: too large lease TTL',
     })
+  })
+
+  test('rejects a grant if there are a million leases', async () => {
+    const { stateMachine } = harness
+    const leases = vi.spyOn(stateMachine, 'currentLeases', 'get')
+    leases.mockReturnValue({ ...stateMachine.currentLeases, size: 1_000_000 })
+    await expect(grant(7)).rejects.toMatchObject({
+      code: 8,
+      details: expect.stringContaining('too many leases'),
+    })
+    leases.mockRestore()
+    expect(await grant(7)).toMatchObject({ TTL: 60 })
   })
 
   test('LeaseGrant fails when the storage quota is exceeded', async () => {
