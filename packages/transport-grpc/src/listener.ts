@@ -110,7 +110,7 @@ export class Listener {
     const handlers = this.#calls.admit({ id: peer, remote, checkHost: this.#hostCheck(call) })
     if (handlers instanceof Error) return reject(handlers)
     for (const shared of this.#shared) shared.markIdentified(parseRemoteEnd(call))
-    const offers = { bulk: this.#calls.offersBulk() }
+    const offers = { bulk: this.#calls.offersBulk(), maxBatchBytes: this.#options.maxMessageBytes }
     call.sendMetadata(welcomeMetadata(cluster, id, agreedVersion(call.metadata), offers))
     const keepaliveMs = readBulkKeepaliveMs(call.metadata)
     if (keepaliveMs !== null) sendKeepalives(call, keepaliveMs)

@@ -2,7 +2,7 @@
 import type { NodeId, OpenSnapshot } from '@coracle/raft-core'
 import { CodecError, decodeMessage } from '@coracle/raft-core/codec'
 import type { CallerHandlers } from '@coracle/raft-core/transport'
-import { decodeFrame } from './frame.ts'
+import { decodeFrame, splitBatch } from './frame.ts'
 import type { SnapshotCall } from './listener.ts'
 import { decodeSnapshotFrame, encodeHeld } from './snapshot-frames.ts'
 
@@ -12,10 +12,7 @@ export async function receiveSnapshot(
   ends: { readonly from: NodeId; readonly to: NodeId },
   handlers: CallerHandlers,
 ): Promise<void> {
-  // Keep the stream open if the consumer stops early, because the final status still has to be
-  // sent.
-  const iterable: AsyncIterable<Uint8Array> = call.iterator({ destroyOnReturn: false })
-  const frames = iterable[Symbol.asyncIterator]()
+  const frames = readFrames(call)
   const opening = await frames.next()
   if (opening.done === true) throw new CodecError('a snapshot transfer without any message')
   const message = decodeMessage(decodeFrame(opening.value), ends)
@@ -32,6 +29,12 @@ export async function receiveSnapshot(
     return { offset: start.offset, chunks: readChunks(frames) }
   }
   await handlers.onSnapshot(message, open)
+}
+
+async function* readFrames(call: SnapshotCall): AsyncGenerator<Uint8Array> {
+  // Keep the stream open after an invalid batch, because the final status still has to be sent.
+  const batches: AsyncIterable<Uint8Array> = call.iterator({ destroyOnReturn: false })
+  for await (const batch of batches) yield* splitBatch(batch)
 }
 
 /**

@@ -13,7 +13,8 @@ import type { SnapshotTransfer } from '@coracle/raft-core/transport'
 import { type Client, type ClientDuplexStream, status } from '@grpc/grpc-js'
 import { openClient } from './dial.ts'
 import { FRAME_HEADER_BYTES, encodeFrame } from './frame.ts'
-import { helloMetadata, replyRejection } from './handshake.ts'
+import { FrameWriter } from './frame-writer.ts'
+import { agreedBatchBytes, helloMetadata, replyRejection } from './handshake.ts'
 import { expectKeepalives, isKeepalive } from './keepalive.ts'
 import type { Resolved } from './options.ts'
 import { type Bytes, SNAPSHOT } from './service.ts'
@@ -95,6 +96,7 @@ class Call {
   closed = false
   isIdentified = false
   readonly #call: ClientDuplexStream<Bytes, Bytes>
+  readonly #writer: FrameWriter
   readonly #onClosed: (() => void)[] = []
   #resolve: () => void = () => {}
   #reject: (reason: unknown) => void = () => {}
@@ -119,6 +121,7 @@ class Call {
       metadata,
       {},
     )
+    this.#writer = new FrameWriter(this.#call)
     // Ignore errors here, because a status event with the same details always follows.
     this.#call.on('error', () => {})
     this.#call.on('status', ({ code, details }) => {
@@ -136,6 +139,7 @@ class Call {
         const objection = replyRejection(answer, cluster, to)
         if (objection !== null) return this.#fail(to, objection)
         clearTimeout(deadline)
+        this.#writer.allowBatches(agreedBatchBytes(answer, options.maxMessageBytes))
         this.isIdentified = true
         resolve()
       })
@@ -147,13 +151,12 @@ class Call {
    * closes first, so race it with {@link result}.
    */
   write(frame: Uint8Array): Promise<void> {
-    return new Promise((resolve) => {
-      this.#call.write(frame, () => resolve())
-    })
+    this.#writer.write(frame)
+    return this.#writer.drained()
   }
 
   end(): void {
-    this.#call.end()
+    this.#writer.end()
   }
 
   fail(reason: unknown): void {

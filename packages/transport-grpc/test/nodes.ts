@@ -5,13 +5,16 @@ import {
   type ClientWritableStream,
   credentials,
   type Metadata,
+  Server,
+  ServerCredentials,
+  type ServerDuplexStream,
   type StatusObject,
 } from '@grpc/grpc-js'
 import { onTestFinished } from 'vitest'
 import { FRAME_HEADER_BYTES, encodeFrame } from '../src/frame.ts'
 import { type Hello, helloMetadata } from '../src/handshake.ts'
 import { grpcTransport, type GrpcTransportOptions } from '../src/index.ts'
-import { type Bytes, MESSAGES, SNAPSHOT } from '../src/service.ts'
+import { type Bytes, MESSAGES, SERVICE, SNAPSHOT } from '../src/service.ts'
 
 export const startNode: StartNode<GrpcTransportOptions> = (id, options) =>
   startTestNode(grpcTransport, id, options)
@@ -73,4 +76,19 @@ function openSnapshot(client: Client, metadata: Metadata): ClientWritableStream<
     {},
     () => {},
   )
+}
+
+/** Starts a mock gRPC server, and returns its address. */
+export async function serve(
+  take: (call: ServerDuplexStream<Bytes, Bytes>) => void,
+): Promise<string> {
+  const server = new Server()
+  server.addService(SERVICE, { Messages: take, Snapshot: take })
+  onTestFinished(() => server.forceShutdown())
+  const port = await new Promise<number>((resolve) =>
+    server.bindAsync('127.0.0.1:0', ServerCredentials.createInsecure(), (_error, bound) =>
+      resolve(bound),
+    ),
+  )
+  return `127.0.0.1:${port}`
 }

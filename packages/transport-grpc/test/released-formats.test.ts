@@ -1,6 +1,8 @@
 import { format, testReleasedFormats } from '@coracle/tooling-vitest/released-formats'
 import { Metadata } from '@grpc/grpc-js'
+import { decodeFrame, splitBatch } from '../src/frame.ts'
 import {
+  agreedBatchBytes,
   helloMetadata,
   offersBulk,
   readBulkKeepaliveMs,
@@ -19,6 +21,7 @@ import {
   encodeStart,
   type SnapshotFrame,
 } from '../src/snapshot-frames.ts'
+import { framed } from './nodes.ts'
 
 const CLUSTER = 'küche'
 
@@ -50,6 +53,17 @@ testReleasedFormats(import.meta.url, {
       const metadata = Metadata.fromHttp2Headers(headers)
       return replyRejection(metadata, CLUSTER, 'b') ?? { bulk: offersBulk(metadata) }
     },
+  }),
+  'batch offer': format({
+    sample: 1_000,
+    write: (maxBatchBytes) =>
+      headersOf(welcomeMetadata(CLUSTER, 'b', 1, { bulk: false, maxBatchBytes })),
+    read: (headers) => agreedBatchBytes(Metadata.fromHttp2Headers(headers), Infinity),
+  }),
+  batch: format<Uint8Array[], Uint8Array>({
+    sample: [Uint8Array.of(1), new Uint8Array(200).fill(7)],
+    write: (payloads) => new Uint8Array(Buffer.concat(payloads.map(framed))),
+    read: (batch) => splitBatch(batch).map(decodeFrame),
   }),
   'frames of a snapshot sender': format<SnapshotFrame[], Uint8Array[]>({
     sample: [
