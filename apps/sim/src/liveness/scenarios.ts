@@ -3,6 +3,7 @@ import { failureOf } from '../harness/requests.ts'
 import { checkCommitDelay, createBacklog } from './backlog.ts'
 import type { Deployment } from './deployment.ts'
 import { FAULTS } from './faults.ts'
+import { sendMixedCosts } from './mixed-costs.ts'
 import { ELECTION_MS, type FaultName, KEEP_ENTRIES, type Plan } from './plan.ts'
 
 /**
@@ -213,6 +214,21 @@ export const SCENARIOS: Readonly<Record<string, Scenario>> = {
     duration: 5,
     inject: createBacklog,
     verify: checkCommitDelay,
+  },
+
+  'expensive commands follow a burst of cheap ones': {
+    plan: {
+      ...LIGHT_LOAD,
+      victim: 'leader',
+      roundTripMs: 2,
+      bytesPerMs: 5_000,
+      snapshotEntries: 0,
+      snapshotBytes: 16 << 20,
+    },
+    gracePeriod: 0,
+    duration: 1,
+    inject() {},
+    verify: sendMixedCosts,
   },
 
   /**

@@ -159,6 +159,15 @@ describe('an overload is served at the pace of the expensive commands', () => {
     expect(await overload(world)).toBeGreaterThan(0.7)
   })
 
+  test('after a burst of cheap commands', async () => {
+    await using world = await TimedWorld.create(['a'], (commands) => COMMAND_MS * commands)
+    await world.run(10, { a: 4 })
+    world.setCost((commands) => CHEAP_MS * commands)
+    world.write('a', 120)
+    await world.run(1)
+    expect(await overload(world)).toBeGreaterThan(0.7)
+  })
+
   test('after commands of mixed cost', async () => {
     let calls = 0
     const cost: Cost = (commands) => commands * (++calls % 3 === 0 ? CHEAP_MS : COMMAND_MS)
