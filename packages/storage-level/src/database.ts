@@ -114,6 +114,9 @@ export class Database {
   /**
    * Decodes the values in a key range, in order, until `wantsMore` returns false. Reads from a
    * consistent snapshot. `maxBytes` is a read-ahead hint.
+   *
+   * LevelDB skips a table that it cannot open, and reports that only at the end of the range. A
+   * `wantsMore` that stops early must therefore throw if a value is missing or outdated.
    */
   async visit<T>(
     keys: KeyRange,
@@ -229,6 +232,10 @@ export class Database {
           const records = await iterator.nextv(1_000)
           if (records.length === 0 || !records.every((record) => wantsMore(...record))) return
         }
+      } catch (error) {
+        // A skipped table looks like corruption. The end of the range reveals the real error.
+        if (error instanceof StorageError) while ((await iterator.nextv(1_000)).length > 0);
+        throw error
       } finally {
         await iterator.close()
       }

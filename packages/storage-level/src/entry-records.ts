@@ -86,18 +86,17 @@ export async function readEntries(
       if (entries.length === 0 && entry.index < from) continue
       bytes += entry.data.byteLength
       isFull = entries.length > 0 && bytes > maxBytes
-      if (isFull || entry.index >= to) return false
+      const expected = from + entries.length
+      if (isFull || Math.min(expected, entry.index) >= to) return false
+      if (entry.index > expected) throw database.corruption(`entry ${expected} is missing`)
+      // By the Log Matching Property (§5.3), comparing terms is enough to detect a stale entry.
+      if (entry.index < expected || entry.term !== outline.termAt(entry.index))
+        throw database.corruption(`entry ${entry.index} is outdated`)
       entries.push(entry)
     }
     return true
   }
   await database.visit(entryKeys(from), { decode: readRecord, wantsMore: take, maxBytes })
-  for (const [at, { index, term }] of entries.entries()) {
-    if (index > from + at) throw database.corruption(`entry ${from + at} is missing`)
-    // By the Log Matching Property (§5.3), comparing terms is enough to detect a stale entry.
-    if (index < from + at || term !== outline.termAt(index))
-      throw database.corruption(`entry ${index} is outdated`)
-  }
   if (!isFull && entries.length < to - from)
     throw database.corruption(`entry ${from + entries.length} is missing`)
   return entries
