@@ -5,6 +5,7 @@ import { ConnectionWarnings, handshakeError } from '../../src/transport/connecti
 const PEER = { id: 'b', address: 'b:1' }
 const REFUSED = Object.assign(new Error('refused by certificate-host'), { code: 'ECONNREFUSED' })
 const REJECTED = handshakeError('wrong\ncluster')
+const ONE_WAY = /^PEER_UNREACHABLE .*"b:1".*connects to this node/
 
 function setUp() {
   let nowMs = 0
@@ -87,4 +88,39 @@ test('dropped messages are reported once', () => {
 test('describeEvent describes the events of a transport', () => {
   const event = { type: 'peer-unreachable', peer: 'b', address: 'b:1', why: 'timeout' } as const
   expect(describeEvent(event)).toBe('cannot reach b:1: timeout')
+})
+
+test('a member that connects but accepts no connections is reported once, after five seconds', () => {
+  const { warnings, repeat } = setUp()
+  warnings.setPeers([PEER], () => true)
+  const fail = () => warnings.failed(PEER, REFUSED)
+  for (let outage = 0; outage < 2; outage++) {
+    expect(repeat(5, fail)).toEqual([])
+    expect(repeat(1, fail)).toEqual([expect.stringMatching(ONE_WAY)])
+    expect(repeat(1_000, fail)).toEqual([])
+    warnings.connected(PEER.id)
+  }
+})
+
+test('a firewall that drops connections is reported after the second timeout', () => {
+  const { warnings, repeat } = setUp()
+  warnings.setPeers([PEER], () => true)
+  const timeOut = () => warnings.failed(PEER, 'handshake timeout')
+  expect([...repeat(1, timeOut), ...repeat(4, () => {})]).toEqual([])
+  expect(repeat(1, timeOut)).toEqual([expect.stringMatching(ONE_WAY)])
+})
+
+test('a member that returns from a reported outage with a wrong port is reported again', () => {
+  const { warnings, repeat } = setUp()
+  const fail = () => warnings.failed(PEER, REFUSED)
+  expect(repeat(400, fail)).toEqual([expect.stringContaining('5 minutes')])
+  warnings.setPeers([PEER], () => true)
+  expect(repeat(10, fail)).toEqual([expect.stringMatching(ONE_WAY)])
+})
+
+test('a member that is only briefly connected in one direction is not reported', () => {
+  const { warnings, repeat } = setUp()
+  let attempts = 0
+  warnings.setPeers([PEER], () => attempts % 5 !== 0)
+  expect(repeat(100, () => (attempts++, warnings.failed(PEER, REFUSED)))).toEqual([])
 })
