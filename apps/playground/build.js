@@ -1,4 +1,7 @@
-/** Bundles the playground into the directory given as the first argument (default: dist). */
+/**
+ * Bundles the playground into the directory given as the first argument (default: dist). If a
+ * second argument gives the manual's URL, the page links to it.
+ */
 import { readFileSync } from 'node:fs'
 import { resolve } from 'node:path'
 import { pathToFileURL } from 'node:url'
@@ -17,7 +20,10 @@ await build({
   entryPoints: ['src/index.html', 'src/main.tsx', 'src/main.css', '@coracle/console/icon.svg'],
   entryNames: '[name]',
   loader: { '.html': 'copy', '.svg': 'copy' },
-  define: { STORY_FILES: JSON.stringify(stories) },
+  define: {
+    STORY_FILES: JSON.stringify(stories),
+    MANUAL_URL: JSON.stringify(process.argv[3] ?? null),
+  },
   conditions: ['@coracle/source'],
   outdir,
   bundle: true,

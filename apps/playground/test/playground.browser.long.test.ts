@@ -77,9 +77,14 @@ test.runIf(hasChromium)(
   async () => {
     const page = await open('#moves=advance*20&at=20')
     for (const [names, steps, fact] of [
-      [[/^S2,/, 'Propose', /^Drop propose: S2/], 0, 'propose S2 → S1 was lost'],
+      [
+        [/^S2,/, 'Propose', /^Drop propose: S2/],
+        0,
+        'propose S2 → S1 was lost; unlike the playground, a real node retries it',
+      ],
       [['Propose'], 3, 'S1 committed up to 3'],
       [['Crash', 'Restart'], 0, 'S2 restarted'],
+      [[], 0, 'the commit index can fall back'],
       [['Partition', /^S3,/, 'Switch side'], 0, 'S2 S3 | S1 S4 S5'],
       [['Heal', 'Add learner'], 0, 'S1 uses the membership S1 S2 S3 S4 S5, learners: S6'],
       [['Remove'], 0, 'S1 refused the change'],
@@ -138,3 +143,28 @@ test.runIf(hasChromium)(
     expect(await link.evaluate((a) => a.getBoundingClientRect().right)).toBeLessThan(390)
   },
 )
+
+test.runIf(hasChromium).each([390, 1024, 1280])(
+  'no action moves the buttons in a %i px viewport',
+  async (width) => {
+    for (const address of ['', '#story=figure-8&at=26']) {
+      const page = await open(address, { viewport: { width, height: 720 } })
+      const locate = () =>
+        page
+          .locator('.cluster footer button')
+          .evaluateAll((buttons: HTMLElement[]) => buttons.map((b) => [b.offsetLeft, b.offsetTop]))
+      const before = await locate()
+      for (const name of ['Partition', 'Crash']) {
+        await press(page, name)
+        expect(await locate()).toEqual(before)
+      }
+    }
+  },
+)
+
+test.runIf(hasChromium)("the drawing is on a phone's first screen", async () => {
+  const page = await open('#story=figure-8&at=26', { viewport: { width: 390, height: 664 } })
+  const drawing = (await page.locator('.cluster svg').boundingBox())!
+  const controls = (await page.getByRole('region', { name: 'Time' }).boundingBox())!
+  expect(drawing.y + drawing.height).toBeLessThan(controls.y)
+})

@@ -68,7 +68,11 @@ function factOfMove({ move, events }: Frame): Fact | null {
   const [name, ...words] = (move.split('\n').at(-1) ?? '').split(' ')
   const [id, command] = words
   if (name === 'crash') return [RULES.restart, `${id} crashed`]
-  if (name === 'restart') return [RULES.restart, `${id} restarted from its disk`]
+  if (name === 'restart')
+    return [
+      RULES.restart,
+      `${id} restarted from its disk, and learns the current commit index from the leader`,
+    ]
   if (name === 'down')
     return [RULES.leaderDown, `${words.slice(1).join(' and ')} suspected that ${id} is down`]
   if (name === 'forward') return [RULES.forward, `a client proposed ${command} to ${id}`]
@@ -87,7 +91,8 @@ function factOf(event: ScenarioEvent, frame: Frame, before: Frame): Fact | null 
   if (event.type === 'request-refused') return [null, event.why]
   if (!('node' in event)) {
     const { type, from, to } = event.message
-    if (event.type === 'message-lost') return [null, `${type} ${from} → ${to} was lost`]
+    const retry = type === 'propose' ? '; unlike the playground, a real node retries it' : ''
+    if (event.type === 'message-lost') return [null, `${type} ${from} → ${to} was lost${retry}`]
     return hasOutcome(event.message, frame) ? null : factOfMessage(event.message, nodeOf(frame, to))
   }
   if (event.type === 'message-sent')

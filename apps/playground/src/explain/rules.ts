@@ -138,5 +138,9 @@ export const RULES = {
     'protocol/transfer.ts',
     'A leader transfers leadership by making a follower campaign',
   ),
-  restart: rule('Figure 2', 'protocol/restart.ts', 'Term, vote and log survive a crash'),
+  restart: rule(
+    'Figure 2',
+    'protocol/restart.ts',
+    'Term, vote and log survive a crash, but the commit index can fall back',
+  ),
 }

@@ -21,14 +21,24 @@ export function Actions() {
       <div class="row" role="group" aria-label={`Actions on ${node.id}`}>
         <span class="badge accent">{node.id}</span>
         <Action label="Propose" move={propose(node, timeline.frames.slice(0, at + 1))} />
-        <Action label={node.role === 'down' ? 'Restart' : 'Crash'} move={crashOrRestart(node)} />
+        <Action
+          label={node.role === 'down' ? 'Restart' : 'Crash'}
+          widest="Restart"
+          move={crashOrRestart(node)}
+        />
         {node.membership.learners.includes(node.id) ? (
-          <Action label="Promote" hint={NEEDS_LEADER} move={promote(node, frame.value)} />
+          <Action
+            label="Promote"
+            widest="Campaign"
+            hint={NEEDS_LEADER}
+            move={promote(node, frame.value)}
+          />
         ) : (
           <Action label="Campaign" move={campaign(node)} />
         )}
         <Action
           label={node.cutFrom.length > 0 ? 'Switch side' : 'Partition'}
+          widest="Switch side"
           move={changeSides(node, frame.value)}
         />
         <Action label="Remove" hint={NEEDS_LEADER} move={removeMember(node, frame.value)} />
@@ -41,9 +51,22 @@ export function Actions() {
   )
 }
 
-function Action({ label, move, hint }: { label: string; move: string | null; hint?: string }) {
+interface ActionProps {
+  readonly label: string
+  /** The longest label that this position can have. Its width is reserved, so that no button moves. */
+  readonly widest?: string
+  readonly move: string | null
+  readonly hint?: string
+}
+
+function Action({ label, widest, move, hint }: ActionProps) {
   return (
-    <button title={hint} disabled={move === null} onClick={() => move !== null && act(move)}>
+    <button
+      title={hint}
+      data-widest={widest}
+      disabled={move === null}
+      onClick={() => move !== null && act(move)}
+    >
       {label}
     </button>
   )

@@ -7,6 +7,9 @@ import { Narration, Storyboard } from './narration.tsx'
 import { Notes } from './notes.tsx'
 import { files, place, problem, stepMs } from './player.ts'
 
+/** Injected at build time. */
+declare const MANUAL_URL: string | null
+
 export function App() {
   const { story } = place.value.timeline
   return (
@@ -22,6 +25,7 @@ export function App() {
             </a>
           ))}
         </nav>
+        {MANUAL_URL !== null && <a href={MANUAL_URL}>Manual</a>}
         <button class="quiet" onClick={toggleTheme}>
           {theme.value === 'dark' ? 'Light' : 'Dark'}
         </button>

@@ -13,14 +13,19 @@ const linkTo = (story: Story, at: number): string =>
   addressOf({ timeline: new Timeline(story), at })
 
 export function Narration() {
-  const { title, text } = chapter.value ?? CUSTOM_RUN
+  const { chapters } = place.value.timeline.story
+  const current = chapter.value ?? CUSTOM_RUN
   return (
     <section class="narration" aria-label="Story">
-      <div aria-live="polite">
-        <h2>{title}</h2>
-        <p>{text}</p>
+      <div class="texts" aria-live="polite">
+        {[current, ...chapters, CUSTOM_RUN].map(({ title, text }, at) => (
+          <div key={at}>
+            <h2>{title}</h2>
+            <p>{text}</p>
+          </div>
+        ))}
       </div>
-      {place.value.timeline.story.chapters.length > 1 && <StoryNavigation />}
+      {chapters.length > 1 && <StoryNavigation />}
     </section>
   )
 }
