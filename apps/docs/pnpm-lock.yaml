@@ -11,6 +11,9 @@ importers:
       mermaid:
         specifier: ^11.17.2
         version: 11.17.2
+      minisearch:
+        specifier: ^7.2.0
+        version: 7.2.0
       typedoc:
         specifier: ^0.28.20
         version: 0.28.20(typescript@6.0.3)

@@ -2,7 +2,8 @@ import { readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { defineConfig } from 'vitepress'
 import { anchorOf } from '../../../tooling/tasks/markdown.js'
-import { linksToRoutes, MANUAL, routeOf, SITE, targetOf } from './routes.js'
+import { linksToRoutes, MANUAL, PLAYGROUND, routeOf, SITE, targetOf } from './routes.js'
+import { searchOptions } from './search.js'
 
 /** Builds sidebar items from a list of links, which may be nested. */
 function itemsOf(page, list) {
@@ -49,10 +50,29 @@ function diagrams(markdown) {
       : fence(tokens, index, ...rest)
 }
 
-/** Returns the text to index: only headings for API pages, and nothing for file listings. */
-function searchable(source, route) {
-  if (route.startsWith('api/')) return source.match(/^(#|###) .*/gm).join('\n\nAPI\n\n') + '\n\nAPI'
-  return /^repository\/(?!.*[A-Z]\.md$)/.test(route) ? '' : source
+/**
+ * Marks the tables that contain sentences, and labels their cells, so that the stylesheet can show
+ * each row as a block. Tables of figures keep their columns.
+ */
+function stackedTables(markdown) {
+  markdown.core.ruler.push('stacked-tables', ({ tokens }) => {
+    let table, labels, column
+    for (const [at, token] of tokens.entries()) {
+      const text = tokens[at + 1]?.children
+        ?.map(({ type, content }) => (type === 'html_inline' ? '' : content))
+        .join('')
+      if (token.type === 'table_open') [table, labels] = [token, []]
+      if (token.type === 'tr_open') column = 0
+      if (token.type === 'th_open') labels.push(text)
+      if (token.type !== 'td_open') continue
+      if (column > 0) token.attrSet('data-label', labels[column])
+      if (text.length > 40) table.attrSet('class', 'stacked')
+      column += 1
+    }
+  })
+  // The rule of VitePress omits the attributes.
+  markdown.renderer.rules.table_open = (tokens, at) =>
+    `<table tabindex="0"${markdown.renderer.renderAttrs(tokens[at])}>`
 }
 
 /** Escapes `<name>` in prose, which Vue would parse as an element. TypeDoc's HTML tags are kept. */
@@ -73,7 +93,8 @@ export default defineConfig({
   markdown: {
     anchor: { slugify: anchorOf },
     attrs: { disable: true },
-    config: (markdown) => markdown.use(linksToRoutes).use(bracketsAsText).use(diagrams),
+    config: (markdown) =>
+      markdown.use(linksToRoutes).use(bracketsAsText).use(diagrams).use(stackedTables),
   },
   // The search index is large, but loads on demand.
   vite: { build: { chunkSizeWarningLimit: 2_000 } },
@@ -83,38 +104,9 @@ export default defineConfig({
     nav: [
       { text: 'Manual', link: '/', activeMatch: '^/(?!api/)' },
       { text: 'API', link: '/api/', activeMatch: '^/api/' },
-      { text: 'Playground', link: '/playground/index.html', target: '_self' },
+      { text: 'Playground', link: PLAYGROUND, target: '_self' },
     ],
     sidebar: sidebar(),
-    search: {
-      provider: 'local',
-      options: {
-        miniSearch: {
-          options: {
-            // Drops stop words and strips suffixes, so that "retrying" finds "retries". VitePress
-            // serializes this function for the browser, so it cannot use imports.
-            processTerm: (term) =>
-              /^(an?|and|as|for|how|in|of|on|the|to|with)$/i.test(term)
-                ? null
-                : term.toLowerCase().replace(/(?<=...)(ying|ies|ied|y|ing|ed|es|e|(?<!s)s)$/, ''),
-          },
-          searchOptions: {
-            // Short stems would match too many unrelated words.
-            fuzzy: (term) => (term.length > 6 ? 1 : false),
-            // Rank guides above design pages, and both above API symbols.
-            boostDocument: (id) =>
-              /^\/(start|build|operate)\//.test(id)
-                ? 2
-                : id.startsWith('/api/')
-                  ? 0.3
-                  : /^\/(design|internals)\//.test(id)
-                    ? 1
-                    : 1.5,
-          },
-        },
-        _render: (source, env, markdown) =>
-          markdown.render(searchable(source, env.relativePath), env),
-      },
-    },
+    search: { provider: 'local', options: searchOptions },
   },
 })

@@ -12,6 +12,7 @@ cpSync(join(ROOT, 'apps/console/src/icon.svg'), join(SITE, 'public/icon.svg'))
 execFileSync(process.execPath, [
   join(ROOT, 'apps/playground/build.js'),
   join(SITE, 'public/playground'),
+  '/',
 ])
 copyLinkedFiles()
 await writeApi()

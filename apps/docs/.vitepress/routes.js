@@ -10,6 +10,7 @@ export const ROOT = fileURLToPath(new URL('../../..', import.meta.url))
 export const MANUAL = 'apps/docs/'
 export const SITE = join(ROOT, MANUAL)
 export const COPIES = 'repository/'
+export const PLAYGROUND = '/playground/index.html'
 
 export const isFolder = (path) => statSync(join(ROOT, path)).isDirectory()
 
@@ -37,7 +38,11 @@ export function linksToRoutes(markdown) {
       const link = token.attrGet(attribute)
       const target = link === null ? null : targetOf(pathOf(env.relativePath), link)
       if (target === null) continue
-      token.attrSet(attribute, `/${routeOf(target)}${link.replace(/^[^#]*/, '')}`)
+      // A link to the playground's directory opens the playground, which is not a VitePress page.
+      const isPlayground = target === 'apps/playground/README.md' && !link.includes('README')
+      if (isPlayground) token.attrSet('target', '_self')
+      const route = isPlayground ? PLAYGROUND : `/${routeOf(target)}`
+      token.attrSet(attribute, route + link.replace(/^[^#]*/, ''))
     }
   })
 }

@@ -1,0 +1,113 @@
+/** Tests the built site in Chromium. */
+import assert from 'node:assert/strict'
+import { join } from 'node:path'
+import { test } from 'node:test'
+import { launchChromium } from '../../../../tooling/test-support/browser.ts'
+import { SITE } from '../routes.js'
+
+const browser = await launchChromium()
+
+async function open(path, width = 1280) {
+  const page = await browser.newPage({ viewport: { width, height: 800 } })
+  page.setDefaultTimeout(120_000)
+  await page.route('**', (route) => {
+    const { pathname } = new URL(route.request().url())
+    const file = decodeURIComponent(pathname).replace(/\/$/, '/index.html')
+    return route.fulfill({ path: join(SITE, 'dist', file) })
+  })
+  await page.goto(`http://localhost${path}`)
+  await page.waitForFunction('document.querySelector("#app").__vue_app__')
+  return page
+}
+
+const link = (page, name) => page.getByRole('link', { name, exact: true })
+const waitForFrames = (page) =>
+  page.evaluate('new Promise((done) => requestAnimationFrame(() => requestAnimationFrame(done)))')
+
+await test('the search box opens the definition of an export, a method and a warning', async () => {
+  const page = await open('/')
+  for (const [query, url] of [
+    ['startNode', /starting-a-node.html#startnode$/],
+    ['node.backup()', /proposing-and-reading.html#backup$/],
+    ['NO_LEADER', /errors.html#warnings$/],
+  ]) {
+    await page.getByRole('button', { name: 'Search' }).click()
+    await page.getByRole('searchbox').fill(query)
+    await page.waitForFunction(`${url}.test(document.querySelector('.result')?.href)`)
+    await page.keyboard.press('Enter')
+    await page.waitForURL(url)
+  }
+})
+
+async function assertShowsSection(page) {
+  await waitForFrames(page)
+  const { y } = await page.locator(new URL(page.url()).hash).boundingBox()
+  assert.ok(y > 0 && y < 160, `${page.url()} is at ${y} pixels`)
+}
+
+await test('a link shows its section after a diagram has loaded', async () => {
+  const page = await open('/repository/packages/raft-core/README.html')
+  await link(page, 'overload').click()
+  await page.locator('.diagram svg').waitFor()
+  await assertShowsSection(page)
+})
+
+await test('a link shows its section after images have loaded, until the reader scrolls', async () => {
+  const page = await open('/')
+  // Not every browser compensates for content that grows above the viewport.
+  await page.addStyleTag({ content: '* { overflow-anchor: none }' })
+  let loadImages
+  const mayLoad = new Promise((resolve) => (loadImages = resolve))
+  await page.route('**/*.png', (route) => mayLoad.then(() => route.fallback()))
+  await link(page, 'API').evaluate((a) => (a.href = '/operate/console.html#diagnostics'))
+  await link(page, 'API').click()
+  await page.locator('#diagnostics').waitFor()
+  await assertShowsSection(page)
+  loadImages()
+  await page.waitForFunction('[...document.images].every((image) => image.complete)')
+  await assertShowsSection(page)
+
+  await page.keyboard.press('Home')
+  await page.waitForFunction('scrollY === 0')
+  await page.addStyleTag({ content: 'img { display: none }' })
+  await waitForFrames(page)
+  assert.equal(await page.evaluate('scrollY'), 0)
+})
+
+await test('a method that is declared as a property shows its example', async () => {
+  const page = await open('/api/raft-core/proposing-and-reading.html')
+  const example = page.locator('pre', { hasText: 'node.backup()' })
+  assert.match(await example.innerText(), /^await writeFile/m)
+})
+
+await test('tables of options are neither cut off nor squeezed', async () => {
+  for (const [path, width] of [
+    ['/reference/options.html', 390],
+    ['/reference/flags.html', 390],
+    ['/api/raft-core/starting-a-node.html', 390],
+    ['/api/raft-core/starting-a-node.html', 1280],
+  ]) {
+    const page = await open(path, width)
+    const squeezed = await page.locator('td').evaluateAll((cells) =>
+      cells
+        .filter((cell) => cell.textContent.length > 80)
+        .filter(
+          (cell) =>
+            cell.offsetWidth < 300 ||
+            cell.offsetLeft + cell.offsetWidth > cell.offsetParent.offsetWidth,
+        )
+        .map((cell) => cell.textContent),
+    )
+    assert.deepEqual(squeezed, [], `${path} at ${width} pixels`)
+  }
+})
+
+await test('the manual and the playground link to each other', async () => {
+  const page = await open('/repository/apps/playground/README.html')
+  await link(page, 'includes the playground').click()
+  await page.getByRole('heading', { name: 'Raft playground' }).waitFor()
+  await link(page, 'Manual').click()
+  await page.getByRole('button', { name: 'Search' }).waitFor()
+})
+
+await browser.close()

@@ -1,0 +1,116 @@
+/** Queries the index of the built site for every export, method and error code in the source. */
+import assert from 'node:assert/strict'
+import { readdirSync, readFileSync } from 'node:fs'
+import { join } from 'node:path'
+import { test } from 'node:test'
+import { pathToFileURL } from 'node:url'
+import MiniSearch from 'minisearch'
+import ts from 'typescript'
+import { readExports } from '../../../../tooling/tasks/exports.js'
+import { libraries } from '../../../../tooling/tasks/libraries.js'
+import { listPackages } from '../api-pages.js'
+import { ROOT, SITE } from '../routes.js'
+import { searchOptions } from '../search.js'
+
+const listFiles = (directory, pattern) =>
+  readdirSync(directory, { recursive: true })
+    .filter((file) => pattern.test(file))
+    .map((file) => join(directory, file))
+const read = (file) => readFileSync(file, 'utf8')
+
+const DIST = join(SITE, 'dist')
+const [indexFile] = listFiles(DIST, /@localSearchIndex/)
+// `fields`, `prefix` and `boost` repeat the defaults of the search box.
+const index = MiniSearch.loadJSON((await import(pathToFileURL(indexFile))).default, {
+  fields: ['title', 'titles', 'text'],
+  ...searchOptions.miniSearch.options,
+  searchOptions: {
+    prefix: true,
+    boost: { title: 4, text: 2, titles: 1 },
+    ...searchOptions.miniSearch.searchOptions,
+  },
+})
+
+/** Returns the first three results, each with the HTML of the section that it opens. */
+const search = (query) =>
+  index
+    .search(query)
+    .slice(0, 3)
+    .map((result) => {
+      const [path, anchor] = result.id.split('#')
+      const page = read(join(DIST, path.replace(/\/$/, '/index.html')))
+      return { ...result, html: page.split(` id="${anchor}"`)[1].split(/<h\d/)[0] }
+    })
+
+function assertFound(cases) {
+  assert.ok(cases.length > 50, `only ${cases.length} names were read from the source`)
+  const missed = cases.filter(([query, isExplanation]) => !search(query).some(isExplanation))
+  assert.deepEqual([...new Set(missed.map(([query]) => query))], [])
+}
+
+const defines = ({ id, html }, name) =>
+  id.startsWith('/api/') && new RegExp(`^[^>]*>${name}\\b(?!.*Re-exports)`).test(html)
+
+const isHidden = (node) =>
+  ts.getJSDocTags(node).some(({ tagName }) => /internal|deprecated/.test(tagName.text))
+const pages = listPackages().flatMap((library) => library.pages)
+const exported = readExports(pages.map(({ entry }) => entry.file))
+  .flatMap((exports, at) => exports.filter(({ name }) => pages[at].names.includes(name)))
+  // An alias is documented under the original name.
+  .filter(({ name, target }) => name === target.name)
+
+/** Includes required properties of a function type. An override is documented by its base class. */
+function isPublicMethod(member) {
+  const { name, type, questionToken } = member
+  const isMethod = ts.isMethodSignature(member) || ts.isMethodDeclaration(member)
+  const isFunction =
+    type && (ts.isFunctionTypeNode(type) || type.members?.some(ts.isCallSignatureDeclaration))
+  const { Private, Override } = ts.ModifierFlags
+  if (!name || !ts.isIdentifier(name) || isHidden(member)) return false
+  if (ts.getCombinedModifierFlags(member) & (Private | Override)) return false
+  return isMethod || (ts.isPropertySignature(member) && isFunction && !questionToken)
+}
+
+await test('the name of each export finds its definition', () => {
+  assertFound(exported.map(({ name }) => [name, (result) => defines(result, name)]))
+})
+
+await test('the name of each method finds a definition, and its qualified name finds its own', () => {
+  const cases = exported.flatMap(({ name: owner, target }) =>
+    target.declarations
+      .flatMap(({ members }) => members ?? [])
+      .filter(isPublicMethod)
+      .flatMap(({ name: { text: name } }) => [
+        [name, (result) => defines(result, name)],
+        [`${owner}.${name}()`, (result) => defines(result, name) && result.titles.includes(owner)],
+      ]),
+  )
+  assertFound(cases)
+})
+
+await test('each error code finds its table row or, if no table has it, its type', () => {
+  const codes = libraries(ROOT)
+    .flatMap(({ folder }) => listFiles(join(ROOT, folder, 'src'), /\.ts$/))
+    .flatMap(
+      (file) =>
+        read(file).match(/(type \w+Code|readonly code) ?[=:]([\s|]+('\w+'|\w+Code))+/g) ?? [],
+    )
+    .flatMap((declaration) => declaration.match(/(?<=')[A-Z_]+(?=')/g) ?? [])
+  const firstCells = (html) => html.match(/<tr><td><code>.*?<\/td>/g)?.join('') ?? ''
+  const tables = listFiles(DIST, /\.html$/)
+    .map((file) => firstCells(read(file)))
+    .join('')
+  assertFound(
+    codes.map((code) => {
+      const word = new RegExp(`\\b${code}\\b`)
+      return word.test(tables)
+        ? [code, ({ html }) => word.test(firstCells(html))]
+        : [code, ({ html, title }) => title.endsWith('Code') && word.test(html)]
+    }),
+  )
+})
+
+await test('a word that is also the name of many methods finds guides too', () => {
+  for (const word of ['backup', 'snapshot', 'watch', 'lease', 'storage', 'restore', 'timeout'])
+    assert.ok(search(word).filter(({ id }) => !id.startsWith('/api/')).length >= 2, word)
+})
