@@ -222,6 +222,14 @@ describe('a mirror', () => {
   )
 })
 
+test('concurrent gets are answered over several iterations', async () => {
+  const { kv } = await startCluster()
+  await kv.put('key', 'v')
+  const answered = new Work()
+  await Promise.all(times(12_000, () => kv.get('key').then(() => answered.add())))
+  expect(answered.peak).toBeLessThanOrEqual(5_000)
+})
+
 test('a burst of puts to many watchers is applied over several iterations', async () => {
   const { kv, stateMachine } = await startCluster()
   const work = new Work()

@@ -54,11 +54,12 @@ export function toPairs(
   kvs: Pairs,
   budget: WorkBudget,
   waiting: Waiting,
+  paid: number = 0,
 ): KvPair[] | Promise<KvPair[]> {
   if (!Array.isArray(kvs) || kvs.length >= BATCH_SIZE) return fetchPairs(kvs, budget, waiting)
   let cost = 0
   for (const kv of kvs) cost += costOfPair(kv)
-  if (cost < BATCH_SIZE && budget.trySpend(cost)) return toPairsNow(kvs)
+  if (cost <= paid || (cost < BATCH_SIZE && budget.trySpend(cost))) return toPairsNow(kvs)
   return fetchPairs(kvs, budget, waiting)
 }
 
