@@ -13,6 +13,14 @@ import type {
 /**
  * Error codes for invalid requests. As in etcd, requests are validated before they are proposed to
  * Raft.
+ *
+ * | code | meaning |
+ * |---|---|
+ * | `KEY_EMPTY` | the key is empty |
+ * | `VALUE_PROVIDED` | a put has both a value and `ignoreValue` |
+ * | `LEASE_PROVIDED` | a put has both a lease and `ignoreLease` |
+ * | `TOO_MANY_OPS` | a transaction exceeds `maxOps` |
+ * | `DUPLICATE_KEY` | a branch of a transaction writes a key twice |
  */
 export type KvCheckCode =
   | 'KEY_EMPTY'
