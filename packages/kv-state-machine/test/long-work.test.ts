@@ -145,6 +145,17 @@ describe('many leases', () => {
     expect(Math.min(...distinct(member).map(Number))).toBe(expected)
   })
 
+  test('a checkpoint does not shorten a lease that has no timer yet', async () => {
+    const member = start()
+    member.loop.nowMs = 3_000
+    const checkpoints = member.machine
+      .leases()
+      .map(({ id, renewal }) => ({ id, renewal, remainingTtl: 2 }))
+    member.machine.apply([toEntry({ type: 'lease-checkpoint', request: { checkpoints } })])
+    await member.loop.drain()
+    expect(distinct(member)).toEqual([5_000])
+  })
+
   test('the list is in the order of the deadlines', async () => {
     const { machine, loop, deadlines } = start()
     loop.nowMs = 1
