@@ -178,6 +178,31 @@ describe('the progress of watchBatches', () => {
     await Promise.all([watch.return!(), next])
   })
 
+  test.each(['an abort', 'a shutdown'])(
+    'leaves no timer after %s, even if the consumer has stopped reading',
+    async (cause) => {
+      const progressIntervalMs = 1_234
+      const { environment } = virtualWorld()
+      const timers = new Set<() => void>()
+      const every: typeof environment.every = (intervalMs, beat) => {
+        const stop = environment.every(intervalMs, beat)
+        if (intervalMs === progressIntervalMs) timers.add(stop)
+        return () => (timers.delete(stop), stop())
+      }
+      const { kv } = await startCluster({ environment: { ...environment, every } })
+      const abort = new AbortController()
+      const watch = kv.watchBatches('key', { progressIntervalMs, signal: abort.signal })
+      await watch.next()
+      const next = watch.next()
+      await kv.get('key')
+      expect(timers.size).toBe(1)
+      await Promise.all([next, kv.put('key', '')])
+      await (cause === 'an abort' ? abort.abort() : kv.close())
+      await sleep(1)
+      expect(timers.size).toBe(0)
+    },
+  )
+
   test('does not overtake the events of a slow consumer', async () => {
     const { kv } = await startCluster()
     const watch = kv.watchBatches('key', { progressIntervalMs: 10 })
