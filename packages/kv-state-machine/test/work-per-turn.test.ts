@@ -126,6 +126,19 @@ describe('many reads', () => {
     expect([work.total, work.peak < 30_000]).toEqual([60_000, true])
   })
 
+  test.each(['an abort', 'a shutdown'])('that wait for the budget end after %s', async (cause) => {
+    const { kv, stateMachine } = await startCluster()
+    const abort = new AbortController()
+    const ranges = times(5_000, () => kv.range(ALL, { signal: abort.signal }))
+    const outcomes = Promise.allSettled(ranges)
+    await ranges[0]
+    await (cause === 'an abort' ? abort.abort() : kv.close())
+    const before = stateMachine.counts.ranges
+    const reason = cause === 'an abort' ? { name: 'AbortError' } : { code: 'STOPPED' }
+    expect((await outcomes).at(-1)).toMatchObject({ reason })
+    expect(stateMachine.counts.ranges).toBe(before)
+  })
+
   test('of a large value share a budget, and get their own buffers', async () => {
     const { kv } = await startCluster()
     await kv.put('key', new Uint8Array(1 << 20))
