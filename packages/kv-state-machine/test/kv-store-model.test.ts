@@ -10,7 +10,6 @@ import {
   type KeyValue,
   type KvEvent,
   kvStateMachine,
-  type RunningKvStore,
 } from '../src/index.ts'
 import { startCluster } from './kv-cluster.ts'
 import { Model } from './model.ts'
