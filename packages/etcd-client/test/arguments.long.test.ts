@@ -24,6 +24,7 @@ test.each<[keyof EtcdClient, unknown[], string]>([
   ['delete', [{ prefix: 'a', to: 'ab' }], 'prefix cannot be combined with from or to'],
   ['range', [{ prefix: 'a', from: 'ab' }], 'prefix cannot be combined with from or to'],
   ['range', ['k', { order: 'desc' }], 'order must be one of'],
+  ['range', ['k', { after: 'a' }], 'use pages()'],
   ['pages', ['k', { pageSize: 0 }], 'pageSize'],
   ['watch', ['k', { revision: 3 }], 'use startRevision'],
   ['lease', ['10'], 'ttl must be a number'],

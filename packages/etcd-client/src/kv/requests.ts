@@ -83,6 +83,10 @@ const TARGETS = {
 const ORDERS = { ascending: ASCEND, descending: DESCEND }
 
 export function rangeRequest(keys: Keys, fields: RangeFields): Init<wire.RangeRequest> {
+  if (Reflect.get(fields, 'after') !== undefined)
+    throw new TypeError(
+      'unknown option after: use pages(), or pass { from, to } in place of the key',
+    )
   const { key, range_end } = intervalOf(keys)
   const target = choice('sortBy', fields.sortBy ?? 'key', TARGETS)
   const order = choice('order', fields.order ?? 'ascending', ORDERS)
