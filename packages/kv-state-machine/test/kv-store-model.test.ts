@@ -165,6 +165,16 @@ describe('the progress of watchBatches', () => {
     expect((await resumed.next()).value).toMatchObject({ pair: { text: 'new' } })
   })
 
+  test('survives a compaction of other keys while the first batch is handled', async () => {
+    const { kv } = await startCluster()
+    const watch = kv.watchBatches('key')
+    await watch.next()
+    for (const value of 'abc') await kv.put('other', value)
+    await kv.compact(4)
+    expect((await watch.next()).value).toEqual({ events: [], revision: 4 })
+    await watch.return!()
+  })
+
   test('is not reported while the revision stays the same', async () => {
     const { kv } = await startCluster()
     await kv.put('other', '')

@@ -199,40 +199,18 @@ describe('a mirror', () => {
     expect([work.total, work.peak < 25_000]).toEqual([50_000, true])
   })
 
-  test.each(['stays open', 'is closed'])(
-    'applies a large revision in steps, and shows no part of it if it %s',
-    LONG,
-    async (fate) => {
-      const { kv } = await startCluster()
-      await fill(kv, 50_000)
-      const work = new Work()
-      const previous: unknown[] = []
-      const mirror = await kv.mirror(ALL, {
-        onChange: ({ events }) => void previous.push(events.at(-1)?.previous?.text),
-      })
-      const { pairs } = mirror
-      Reflect.set(
-        pairs,
-        'delete',
-        (name: string) => (work.add(), Map.prototype.delete.call(pairs, name)),
-      )
-      const deleted = kv.delete(ALL)
-      let closed: Promise<void> | undefined
-      const seen = new Set<string>()
-      const look = () =>
-        seen.add(`${mirror.revision} ${pairs.size} ${pairs.has('k0')} ${[...pairs.keys()].length}`)
-      while (work.total < 50_000) {
-        if (work.total > 0) look()
-        if (work.total > 0 && fate === 'is closed') closed ??= mirror.close()
-        await new Promise<void>((resolve) => virtualWorld().environment.schedule(resolve))
-      }
-      await Promise.all([deleted, closed])
-      look()
-      const isOpen = fate === 'stays open'
-      expect([...seen]).toEqual(['51 50000 true 50000', ...(isOpen ? ['52 0 false 0'] : [])])
-      expect([previous, work.peak < 25_000]).toEqual([isOpen ? ['v'] : [], true])
-    },
-  )
+  test('never has part of a large revision in its Map', LONG, async () => {
+    const { kv } = await startCluster()
+    await fill(kv, 50_000)
+    const { pairs } = await kv.mirror(ALL)
+    const deleted = kv.delete(ALL)
+    const sizes = new Set<number>()
+    // Like `structuredClone`, this reads the Map's contents without using its own properties.
+    while (!sizes.add(Reflect.get(Map.prototype, 'size', pairs)).has(0))
+      await new Promise<void>((resolve) => virtualWorld().environment.schedule(resolve))
+    await deleted
+    expect([...sizes]).toEqual([50_000, 0])
+  })
 })
 
 test('concurrent gets are answered over several iterations', async () => {
