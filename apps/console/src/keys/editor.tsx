@@ -79,7 +79,7 @@ export function Editor({ name, pair }: { name: Key; pair?: Pair }) {
           <button
             type="button"
             class="small"
-            onClick={() => setDraft({ ...draft, text: indented(draft.text) })}
+            onClick={() => setDraft({ ...draft, text: withEnding(indented(draft.text), newline) })}
           >
             Indent JSON
           </button>

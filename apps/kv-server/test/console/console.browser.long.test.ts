@@ -292,6 +292,21 @@ test('preserves pasted and stored line endings, and shows them in the history', 
   expect(await edit('Control+End', '3', 'Enter')).toBe('one\r\ntwo\r\n3\r\n')
 })
 
+/** Edits a value, and returns the saved text. */
+async function editValue(text: string, edit: (page: Page) => Promise<void>): Promise<unknown> {
+  await using etcd = connect()
+  await etcd.put('edited', text)
+  const page = await openToEdit(`${consoleOf()}#/keys?key=edited`)
+  await press(page, 'Edit')
+  await edit(page)
+  await confirm(page, 'Save')
+  return (await etcd.get('edited'))?.text
+}
+
+test('indenting JSON preserves the line ending', async () => {
+  expect(await editValue('[1]\r\n', (page) => press(page, 'Indent JSON'))).toBe('[\r\n  1\r\n]')
+})
+
 test('marks a gap in the feed after a pause and after the tab was hidden', async () => {
   await using etcd = connect()
   const page = await open(`${consoleOf()}#/keys?prefix=feed/`)
