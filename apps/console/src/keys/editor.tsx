@@ -11,6 +11,7 @@ import { KeyField } from './key-field.tsx'
 import { applyEdit, endingsOf, withEnding } from './line-endings.ts'
 
 const ENDING_NAMES: Readonly<Record<string, string>> = { '\n': 'LF', '\r\n': 'CRLF' }
+const MAX_EARLIER_DRAFTS = 50
 
 interface Draft {
   readonly format: 'Text' | 'Hex'
@@ -31,6 +32,8 @@ export function Editor({ name, pair }: { name: Key; pair?: Pair }) {
   const endings = draft.format === 'Text' ? endingsOf(draft.text) : []
   const newline = endings[0] ?? endingsOf(original.text)[0] ?? '\n'
   const inserted = useRef('')
+  /** The browser's undo history has no line endings. */
+  const earlier = useRef<readonly string[]>([])
 
   const save = async (value: Uint8Array): Promise<void> => {
     await guarded((modRevision) => request('put', { key, value: toBase64(value), modRevision }))
@@ -52,8 +55,14 @@ export function Editor({ name, pair }: { name: Key; pair?: Pair }) {
         spellcheck={false}
         value={withEnding(draft.text, '\n')}
         onBeforeInput={({ data }) => (inserted.current = data ?? '')}
-        onInput={({ currentTarget }) => {
-          const text = applyEdit(draft.text, currentTarget, { inserted: inserted.current, newline })
+        onInput={({ currentTarget, inputType }) => {
+          const candidates = inputType.startsWith('history')
+            ? [original.text, ...earlier.current]
+            : []
+          const text =
+            candidates.findLast((each) => withEnding(each, '\n') === currentTarget.value) ??
+            applyEdit(draft.text, currentTarget, { inserted: inserted.current, newline })
+          earlier.current = [...earlier.current, draft.text].slice(-MAX_EARLIER_DRAFTS)
           setDraft({ ...draft, text })
         }}
       />

@@ -307,6 +307,20 @@ test('indenting JSON preserves the line ending', async () => {
   expect(await editValue('[1]\r\n', (page) => press(page, 'Indent JSON'))).toBe('[\r\n  1\r\n]')
 })
 
+test.each([
+  ['undoing a deletion', 'a\r\nb\nc', ['x', 'z'], 'a\r\nb\nc'],
+  ['undoing a paste', 'a\nb\n', ['v', 'z'], 'a\nb\n'],
+  ['redoing a paste', '', ['v', 'z', 'Shift+z'], 'x\r\ny\r\n'],
+])('%s preserves line endings', async (_, text, shortcuts, expected) => {
+  const saved = await editValue(text, async (page) => {
+    await page.context().grantPermissions(['clipboard-read', 'clipboard-write'])
+    await page.evaluate(String.raw`navigator.clipboard.writeText('x\r\ny\r\n')`)
+    for (const key of ['a', ...shortcuts])
+      await page.getByLabel('New value').press(`Control+${key}`)
+  })
+  expect(saved).toBe(expected)
+})
+
 test('marks a gap in the feed after a pause and after the tab was hidden', async () => {
   await using etcd = connect()
   const page = await open(`${consoleOf()}#/keys?prefix=feed/`)
