@@ -1,3 +1,4 @@
+import type { TargetedClipboardEvent } from 'preact'
 import { useRef, useState } from 'preact/hooks'
 import type { Key, Pair } from '../api.ts'
 import { request } from '../data/request.ts'
@@ -8,7 +9,7 @@ import { useConflict } from './conflict.tsx'
 import { DatabaseWarning } from './database-warning.tsx'
 import { fromBase64, fromHex, indented, isJson, textOf, toBase64, toHex } from './encodings.ts'
 import { KeyField } from './key-field.tsx'
-import { applyEdit, endingsOf, withEnding } from './line-endings.ts'
+import { applyEdit, endingsOf, selectedText, withEnding } from './line-endings.ts'
 
 const ENDING_NAMES: Readonly<Record<string, string>> = { '\n': 'LF', '\r\n': 'CRLF' }
 const MAX_EARLIER_DRAFTS = 50
@@ -35,6 +36,14 @@ export function Editor({ name, pair }: { name: Key; pair?: Pair }) {
   /** The browser's undo history has no line endings. */
   const earlier = useRef<readonly string[]>([])
 
+  const copy = (event: TargetedClipboardEvent<HTMLTextAreaElement>): void => {
+    const text = selectedText(draft.text, event.currentTarget)
+    if (!text.includes('\r')) return
+    event.preventDefault()
+    event.clipboardData?.setData('text/plain', text)
+    // No other way to delete the selection can be undone.
+    if (event.type === 'cut') document.execCommand('delete')
+  }
   const save = async (value: Uint8Array): Promise<void> => {
     await guarded((modRevision) => request('put', { key, value: toBase64(value), modRevision }))
     location.hash = keysHref({ key })
@@ -54,6 +63,11 @@ export function Editor({ name, pair }: { name: Key; pair?: Pair }) {
         rows={conflict ? 6 : 12}
         spellcheck={false}
         value={withEnding(draft.text, '\n')}
+        onCopy={copy}
+        onCut={copy}
+        onDragStart={({ currentTarget, dataTransfer }) =>
+          dataTransfer?.setData('text/plain', selectedText(draft.text, currentTarget))
+        }
         onBeforeInput={({ data }) => (inserted.current = data ?? '')}
         onInput={({ currentTarget, inputType }) => {
           const candidates = inputType.startsWith('history')

@@ -33,6 +33,14 @@ export function applyEdit(
   )
 }
 
+/** Returns the part of `text` that is selected in the textarea. */
+export function selectedText(
+  text: string,
+  { selectionStart, selectionEnd }: { selectionStart: number; selectionEnd: number },
+): string {
+  return text.slice(toOffset(text, selectionStart), toOffset(text, selectionEnd))
+}
+
 /** Converts a position in the textarea, where CRLF is one character, to a position in `text`. */
 function toOffset(text: string, position: number): number {
   let offset = position

@@ -310,6 +310,8 @@ test('indenting JSON preserves the line ending', async () => {
 test.each([
   ['undoing a deletion', 'a\r\nb\nc', ['x', 'z'], 'a\r\nb\nc'],
   ['undoing a paste', 'a\nb\n', ['v', 'z'], 'a\nb\n'],
+  ['cutting and pasting', 'a\r\nb\r\n', ['x', 'v', 'v'], 'a\r\nb\r\na\r\nb\r\n'],
+  ['copying and pasting', 'a\r\nb\n', ['c', 'End', 'v'], 'a\r\nb\na\r\nb\n'],
   ['redoing a paste', '', ['v', 'z', 'Shift+z'], 'x\r\ny\r\n'],
 ])('%s preserves line endings', async (_, text, shortcuts, expected) => {
   const saved = await editValue(text, async (page) => {
@@ -319,6 +321,15 @@ test.each([
       await page.getByLabel('New value').press(`Control+${key}`)
   })
   expect(saved).toBe(expected)
+})
+
+test('dragging a line preserves its line ending', async () => {
+  const saved = await editValue('first\r\nsecond\r\n', async (page) => {
+    const field = page.getByLabel('New value')
+    for (const key of ['Control+Home', 'Shift+ArrowDown']) await field.press(key)
+    await field.dragTo(field, { sourcePosition: { x: 25, y: 20 }, steps: 5 })
+  })
+  expect(saved).toBe('second\r\nfirst\r\n')
 })
 
 test('marks a gap in the feed after a pause and after the tab was hidden', async () => {
