@@ -81,7 +81,7 @@ export function shownRange(): KeyRange {
 
 /** Returns the URL for a key or prefix, preserving the current search if it still matches. */
 export function keysHref(parameters: Parameters): string {
-  const { search = '' } = route.value
+  const { search = '' } = typedRoute.value
   const isWithin = (parameters.key ?? parameters.prefix)?.startsWith(search)
   return hrefOf('keys', { ...shownRange(), search: isWithin ? search : '', ...parameters })
 }

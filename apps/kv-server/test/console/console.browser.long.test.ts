@@ -447,6 +447,20 @@ test.each([
   },
 )
 
+test('keeps the search text when a key is clicked immediately after typing', async () => {
+  await using etcd = connect()
+  await etcd.put('quick', 'found')
+  const page = await open(`${consoleOf()}#/keys?search=q`)
+  await page.locator('.leaf').waitFor()
+  await page.clock.install({ time: 0 })
+  await page.clock.pauseAt(3_600_000)
+  await page.getByRole('searchbox').fill('qui')
+  await follow(page, 'quick')
+  await page.clock.resume()
+  await sees(page, 'found')
+  expect(await page.getByRole('searchbox').inputValue()).toBe('qui')
+})
+
 test('supports keyboard-only navigation to a key', async () => {
   await using etcd = connect()
   for (const key of ['kb/a/1', 'kb/b/wanted']) await etcd.put(key, `value of ${key}`)
