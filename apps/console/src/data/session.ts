@@ -19,9 +19,10 @@ export const isEditing = signal(false)
 
 effect(() => sessionStorage.setItem(STORED, JSON.stringify(login.value)))
 
-/** Reloads the start page as another user or none, which clears all cached data and drafts. */
+/** Reloads the page as another user or none, which clears all cached data and drafts. */
 export function replaceSession(next: Login | null): void {
+  // A link that was opened before the first sign-in still leads to its target.
+  if (login.value) history.replaceState(null, '', location.pathname)
   login.value = next
-  history.replaceState(null, '', location.pathname)
   location.reload()
 }

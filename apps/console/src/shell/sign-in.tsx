@@ -11,7 +11,7 @@ export function SignIn() {
   const [password, setPassword] = useState('')
   const { submit, isBusy, error } = useSubmit(async () => {
     const next = { user, ...(await request('signIn', { user, password })) }
-    if (login.value && login.value.user !== user) return replaceSession(next)
+    if (login.value?.user !== user) return replaceSession(next)
     login.value = next
     mustSignIn.value = false
   })

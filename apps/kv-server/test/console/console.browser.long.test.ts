@@ -421,6 +421,27 @@ test('a session shows live values of permitted keys, and leaves nothing to the n
   expect(page.url() + (await page.title())).not.toContain('secret')
 })
 
+test('a user sees nothing of the previous sessions in the tab', async () => {
+  await using own = await startCluster({ size: 1, flags: ['--bcrypt-cost=4'] })
+  const { address, client } = own.members[0]!
+  for (const name of ['root', 'bob']) {
+    await client.users.add({ name, password: name })
+    await client.roles.add(name)
+    await client.users.grantRole({ user: name, role: name })
+  }
+  const url = `http://${address}/console/`
+  const page = await openToEdit(`${url}#/keys`)
+  await sees(page, /^Live$/)
+  await client.put('secret', '')
+  await page.getByRole('cell', { name: 'secret' }).waitFor()
+  await press(page, 'New key')
+  await page.getByLabel('New value').fill('draft')
+  await client.auth.enable()
+  await signIn(page, 'bob')
+  await sees(page, 'You do not have access')
+  expect(await page.content()).not.toMatch(/secret|New value/)
+})
+
 test('warns before disarming a migration alarm', async () => {
   await using etcd = connect()
   const memberID = fromBigInt(0xc0ac_1234_5678_0003n)
