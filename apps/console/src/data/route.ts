@@ -1,6 +1,7 @@
 /** Hash-based routing, which keeps key names out of proxy logs. */
 import { signal } from '@preact/signals'
 import type { KeyRange } from '../api.ts'
+import { login } from './session.ts'
 
 export const VIEWS = [
   'cluster',
@@ -36,7 +37,7 @@ type Parameters = Partial<
 const TYPING_PAUSE_MS = 200
 
 /** The route that the views show. It follows `typedRoute` after a pause in typing. */
-export const route = signal(parse(location.hash))
+export const route = signal(parse(claimHistoryEntry()))
 /**
  * The only state of the search fields. A field must not copy it or read `route`, because a delayed
  * value would overwrite newer text.
@@ -52,14 +53,25 @@ export function typeRoute(href: string): void {
   typedRoute.value = parse(href)
   clearTimeout(typingTimer)
   typingTimer = setTimeout(() => {
-    history.replaceState(null, '', href)
+    history.replaceState(history.state, '', href)
     readLocation()
   }, TYPING_PAUSE_MS)
 }
 
 function readLocation(): void {
   clearTimeout(typingTimer)
-  route.value = typedRoute.value = parse(location.hash)
+  route.value = typedRoute.value = parse(claimHistoryEntry())
+}
+
+/**
+ * Marks the current history entry with the user, and returns its hash. Another user's entry is
+ * cleared, because it can contain keys and search text.
+ */
+function claimHistoryEntry(): string {
+  const user = login.peek()?.user ?? null
+  if (history.state !== user)
+    history.replaceState(user, '', history.state === null ? location.href : location.pathname)
+  return location.hash
 }
 
 export function hrefOf(view: View, parameters: Parameters = {}): string {

@@ -440,6 +440,14 @@ test('a user sees nothing of the previous sessions in the tab', async () => {
   await signIn(page, 'bob')
   await sees(page, 'You do not have access')
   expect(await page.content()).not.toMatch(/secret|New value/)
+
+  await page.goto(`${url}#/keys?key=secret`)
+  await follow(page, 'Cluster')
+  await Promise.all([page.waitForEvent('load'), press(page, 'Sign out')])
+  await signIn(page, 'root')
+  await sees(page, '1 of 1')
+  await page.goBack()
+  expect(await page.evaluate('location.href + document.title')).not.toContain('secret')
 })
 
 test('warns before disarming a migration alarm', async () => {
