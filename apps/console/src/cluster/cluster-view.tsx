@@ -1,3 +1,4 @@
+import { useContext } from 'preact/hooks'
 import type { Alarm, Cluster } from '../api.ts'
 import { ago, bytes, counted, number } from '../data/format.ts'
 import type { Query } from '../data/keep-current.ts'
@@ -8,7 +9,7 @@ import { openDialog, WriteButton } from '../parts/dialog.tsx'
 import { Icon } from '../parts/icon.tsx'
 import { Card, Fact, Heading, Notice, Table } from '../parts/layout.tsx'
 import { Loaded } from '../parts/states.tsx'
-import { WriteScope } from '../parts/write-scope.tsx'
+import { MayWrite, WriteScope } from '../parts/write-scope.tsx'
 import { BackupDialog, DisarmDialog } from './dialogs.tsx'
 import { Members } from './members.tsx'
 import { leaderOf, nameOf } from './roles.ts'
@@ -22,10 +23,9 @@ export function ClusterView({ cluster: query }: { cluster: Query<Cluster> }) {
         title="Cluster"
         about={query.data ? `ID ${query.data.id}` : 'Members and their health'}
       >
-        <button onClick={() => (openDialog.value = <BackupDialog />)}>
-          <Icon name="download" />
-          Backup
-        </button>
+        <WriteScope>
+          <BackupButton />
+        </WriteScope>
       </Heading>
       <Loaded query={query} denied="Viewing the cluster status requires the root role.">
         {(cluster) => (
@@ -50,6 +50,20 @@ export function ClusterView({ cluster: query }: { cluster: Query<Cluster> }) {
         )}
       </Loaded>
     </>
+  )
+}
+
+function BackupButton() {
+  const isRoot = useContext(MayWrite)
+  return (
+    <button
+      disabled={!isRoot}
+      title={isRoot ? undefined : 'A backup requires the root role'}
+      onClick={() => (openDialog.value = <BackupDialog />)}
+    >
+      <Icon name="download" />
+      Backup
+    </button>
   )
 }
 

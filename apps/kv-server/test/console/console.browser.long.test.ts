@@ -414,6 +414,7 @@ test('a session shows live values of permitted keys, and leaves nothing to the n
   await expire()
   await signIn(page, 'bob')
   await sees(page, '1 of 1')
+  await page.getByRole('button', { name: 'Backup', disabled: true }).waitFor()
   expect(page.url() + (await page.content())).not.toContain('secret')
   await page.goto(`${url}#/keys?key=/bob/secret`)
   await Promise.all([page.waitForEvent('load'), press(page, 'Sign out')])
