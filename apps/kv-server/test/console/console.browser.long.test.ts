@@ -386,6 +386,8 @@ test('a session shows live values of permitted keys, and leaves nothing to the n
   }
   await setup.roles.grantPermission('ann', { keys: { prefix: '/ann/' }, access: 'readwrite' })
   await setup.roles.grantPermission('ann', { keys: '/single', access: 'read' })
+  await setup.roles.grantPermission('ann', { keys: { prefix: '/shared/' }, access: 'read' })
+  await setup.roles.grantPermission('ann', { keys: '/shared/hers', access: 'write' })
   await setup.auth.enable()
   await using root = etcdClient({ endpoints, user: { name: 'root', password: 'root' } })
   const url = `http://${endpoints}/console/`
@@ -400,6 +402,14 @@ test('a session shows live values of permitted keys, and leaves nothing to the n
     await sees(page, `new ${key}`)
   }
   await sees(page, /^Live$/)
+  await root.put('/shared/theirs', '')
+  await root.delete('/shared/theirs')
+  await page.goto(`${url}#/keys?prefix=/shared/&tab=deleted`)
+  await press(page, 'Restore all')
+  await press(page, 'Restore 1 key')
+  await sees(page, '0 keys were restored; choose a prefix that you may write')
+  await press(page, 'Cancel')
+  await page.goto(`${url}#/keys?key=/ann/secret`)
   await press(page, 'New key')
   await page.getByRole('textbox', { name: 'Key' }).fill('/bob/secret')
   await page.getByLabel('New value').fill('draft')

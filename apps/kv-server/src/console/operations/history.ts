@@ -71,9 +71,11 @@ export const HISTORY_OPERATIONS: Handlers<'history' | 'deletions' | 'previewRest
         return null
       } catch (error) {
         const { reason, message } = toFailure(error)
+        const advice =
+          reason === 'denied' ? 'choose a prefix that you may write' : 'retry to restore the rest'
         throw new ConsoleError(
           reason,
-          `${message.replace(/\.$/, '')}. ${formatCount(restored)} keys were restored; retry to restore the rest.`,
+          `${message.replace(/\.$/, '')}. ${formatCount(restored)} keys were restored; ${advice}.`,
         )
       }
     },
