@@ -252,6 +252,14 @@ test('restoring a deletion skips the keys that a later revision deleted', async 
   expect(pairs.map(({ keyText }) => keyText)).toEqual(['e/1', 'e/3'])
 })
 
+test('restoring a deletion fails if its history was compacted', async () => {
+  await etcd.put('f/1', 'old')
+  const { revision } = await etcd.delete('f/1')
+  await etcd.compact((await etcd.put('other', '')).revision)
+  const request = { prefix: 'f/', revision: revision - 1, until: revision }
+  await expect(callApi('restore', request)).rejects.toThrow('compacted')
+})
+
 test('reports changes to the displayed keys even when another prefix has heavy write traffic', async () => {
   const { body } = await post(`${urlOf(0)}api/changes`, { prefix: 'c/', listed: 'c/quiet/' })
   const busy = Array.from({ length: 100 }, (_, i) => `c/busy/${i}`)

@@ -105,6 +105,9 @@ async function listSources(
 ): Promise<Source[]> {
   if (until === undefined) return revision < 1 ? [] : [{ prefix, revision }]
   const all = await listDeletions(prefix, MAX_DELETIONS, caller)
+  // A compaction since the preview would have removed deletions from that list, so this read must fail.
+  const probe = { ...caller.options, revision, countOnly: true }
+  await caller.etcd.range({ prefix: parseKey(prefix) }, probe)
   const newer = all.filter((each) => each.revision > revision)
   if (newer.length === MAX_DELETIONS)
     throw new ConsoleError(
