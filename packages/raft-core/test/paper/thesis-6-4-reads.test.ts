@@ -203,6 +203,16 @@ describe('follower reads in one round trip', () => {
     expect(a.reads).toEqual([])
   })
 
+  test('a read request from an earlier term does not confirm the leadership', () => {
+    // Only a request from the leader's own term shows that its sender follows this leader.
+    const a = leader()
+    const sent = a.receive(readIndex({ from: 'c', term: 1, id: 9 }))
+    expect(only(sent, 'read-index-reply')).toEqual([])
+    const { round } = only(sent, 'heartbeat')[0]!
+    const confirmed = a.receive(heartbeatReply({ from: 'b', term: 2, round }))
+    expect(only(confirmed, 'read-index-reply')).toMatchObject([{ to: 'c', id: 9, index: 2 }])
+  })
+
   test('a read request with a higher term is rejected', () => {
     const sent = leader().receive(readIndex({ from: 'c', term: 3, id: 9 }))
     expect(only(sent, 'read-index-reply')).toMatchObject([{ index: -1 }])
