@@ -103,7 +103,7 @@ export function isForeign(raft: RaftState, message: Message): boolean {
   const theirs = anyClusterIdIn(message)
   if (theirs !== null && raft.clusterId !== null) return theirs !== raft.clusterId
   // Only an initial member can campaign or lead before the id is committed, and every node knows
-  // the initial members. Leaders of older releases are recognized only by this rule.
+  // the initial members. Such a sender may have no id to compare.
   return theirs === null && precedesClusterId(message) && !isKnown(raft, message.from)
 }
 

@@ -27,7 +27,8 @@ function open(options: Partial<NodeOptions> = {}, budget?: SharedBudget) {
       return sizes
     },
     forward(id: number, fields: Partial<Batch<string>> = {}) {
-      const batch = { term: 2, order: null, deadline: 10, isTraceable: true, sent: null }
+      const sent = { number: 1, after: 0, tick: 0 }
+      const batch = { term: 2, order: null, deadline: 10, isTraceable: true, sent }
       proposals.forward(id, { ...batch, proposals: proposals.takeQueue(), ...fields })
     },
     /** The state or error code of each proposal. */
@@ -213,23 +214,6 @@ describe('forwarded batches', () => {
     expect(forwarded.takeAfter(2).map(({ command }) => command.length)).toEqual([3, 5])
     expect([[...forwarded.byId.keys()], forwarded.lastOrdered]).toEqual([[1, 2, 4], 2])
   })
-
-  test.each([
-    ['cannot be resent', {}, 2, 5, 'OUTCOME_UNKNOWN'],
-    ['cannot be resent, but is due earlier', { deadline: 5 }, 2, 9, 'OUTCOME_UNKNOWN'],
-    ['can be resent', { sent: { number: 1, after: 0, tick: 0 } }, 2, 5, 'waiting'],
-    ['belongs to an earlier term', {}, 3, 5, 'waiting'],
-  ])(
-    'a batch that %s has the right timeout after a leader is found',
-    async (_, batch, term, at, state) => {
-      const { proposals, propose, forward, states } = open()
-      propose(1)
-      forward(1, batch)
-      proposals.forwarded.expectReplies(term, at)
-      proposals.expire(5, 'a')
-      expect(await states()).toEqual([state])
-    },
-  )
 
   test('entries without deduplication records prevent a retry only for their term', async () => {
     const { proposals, propose, forward, states } = open()

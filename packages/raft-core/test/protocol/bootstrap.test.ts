@@ -14,7 +14,6 @@ import {
   otherCluster,
   preVote,
   preVoteReply,
-  refused,
   requestVote,
   text,
   voters,
@@ -419,21 +418,4 @@ describe('initial voters', () => {
     a.crash()
     expect([a.raft.initialVoters, a.raft.membership]).toEqual([['a', 'b', 'c'], without('c')])
   })
-
-  test.each([
-    [1, false, 1],
-    [1, true, 0],
-    [2, true, 2],
-  ])(
-    'a follower with %i entries (membership changed: %s) is probed after index %i',
-    (entries, isChanged, index) => {
-      const a = server({ terms: [1, 1] })
-      const later = [membershipEntry(4, 1, voters('a', 'b', 'c', 'd'))]
-      if (isChanged) replicate(a, later)
-      const { lastIndex } = a.raft
-      a.lead()
-      const sent = a.receive(refused({ from: 'b', term: 2, index: lastIndex, hint: [1, entries] }))
-      expect(sent).toMatchObject([{ prevLog: { index } }])
-    },
-  )
 })

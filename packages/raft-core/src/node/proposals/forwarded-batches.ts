@@ -16,11 +16,8 @@ export interface Batch<Result> {
    * deduplication records, which show whether the batch was committed (see receipts.ts).
    */
   isTraceable: boolean
-  /**
-   * The latest send attempt, or null if the batch cannot be resent because the leader does not
-   * support deduplication.
-   */
-  sent: SentAttempt | null
+  /** The latest send attempt. */
+  sent: SentAttempt
 }
 
 /** The batches that await the leader's reply. */
@@ -87,15 +84,5 @@ export class ForwardedBatches<Result> {
    */
   markUntraceable(matches: (term: Term) => boolean): void {
     for (const batch of this.#batches.values()) if (matches(batch.term)) batch.isTraceable = false
-  }
-
-  /**
-   * Shortens the timeout of the batches forwarded in `term` to `deadline`. Skips batches that can
-   * be resent safely.
-   */
-  expectReplies(term: Term, deadline: number): void {
-    for (const batch of this.#batches.values())
-      if (batch.term === term && batch.sent === null)
-        batch.deadline = Math.min(batch.deadline, deadline)
   }
 }

@@ -1,8 +1,7 @@
 /**
  * If a forwarded batch is lost and the leader is unchanged, the follower resends the batch with the
- * same id. Three rules ensure at-most-once execution, even if the attempts are reordered:
+ * same id. Two rules ensure at-most-once execution, even if the attempts are reordered:
  *
- * - A follower resends only to a leader that advertises deduplication.
  * - The leader answers a duplicate with the original log position. If the deduplication record may
  *   have been evicted, the leader rejects the batch.
  * - After resending, the follower ignores rejections, because another attempt may be accepted. The
@@ -10,12 +9,12 @@
  *
  * The model in apps/sim/models checks these rules for every interleaving.
  */
-import type { BatchCopy, Propose, Receipt } from '../../messages.ts'
+import type { BatchAttempt, Propose, Receipt } from '../../messages.ts'
 import type { LogIndex } from '../../types.ts'
 import type { ReceiptTracker } from './receipts.ts'
 
 /** The follower's latest attempt to send a batch. */
-export interface SentAttempt extends BatchCopy {
+export interface SentAttempt extends BatchAttempt {
   readonly tick: number
 }
 
@@ -65,7 +64,7 @@ export class LossDetector {
   }
 }
 
-export function isRetransmission(attempt: BatchCopy | null | undefined): boolean {
+export function isRetransmission(attempt: BatchAttempt | null | undefined): boolean {
   return (attempt?.number ?? 1) > 1
 }
 
