@@ -8,7 +8,8 @@ const CONCURRENT_MOVES = 20
 
 /** Records a process in the catalog, and then moves every room that belongs elsewhere. */
 export async function setProcess(rooms: Rooms, forward: Forward, process: Process): Promise<void> {
-  const catalog = (await rooms.readCatalog()) ?? (await createCatalog(rooms, forward))
+  const catalog =
+    (await rooms.readCatalog()) ?? ((await rooms.host.create(CATALOG, rooms.initial)) as Catalog)
   const others = [...rooms.processes.values()].filter(
     ({ id, isDrained }) => id !== process.id && !isDrained,
   )
@@ -47,13 +48,4 @@ export async function setProcess(rooms: Rooms, forward: Forward, process: Proces
     await catalog.change({ type: 'move-room', name, from, to })
     await moveRoom(name)
   }
-}
-
-/** Release 0.7 would run the catalog as a chat room. It has no status route. */
-async function createCatalog(rooms: Rooms, forward: Forward): Promise<Catalog> {
-  for (const id of rooms.initial)
-    await forward([id], 'GET', '/status').catch((error: Error) => {
-      throw new HttpError(409, `${id} must run this release first (${error.message})`)
-    })
-  return (await rooms.host.create(CATALOG, rooms.initial)) as Catalog
 }

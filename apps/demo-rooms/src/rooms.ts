@@ -107,7 +107,7 @@ export class Rooms implements AsyncDisposable {
     await this.host.delete(name)
   }
 
-  /** Returns the up-to-date catalog. A cluster from release 0.7 has none until its processes change. */
+  /** Returns the up-to-date catalog. Data from release 0.7 has none until its processes change. */
   async readCatalog(): Promise<Catalog | undefined> {
     const catalog = (await this.host.get(CATALOG)) as Catalog | undefined
     if (catalog === undefined && !this.initial.includes(this.host.id))

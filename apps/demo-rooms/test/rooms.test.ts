@@ -132,13 +132,6 @@ test.each(scaled([true], [true, false]))(
   },
 )
 
-test('a missing catalog is not created until all processes report their status', async () => {
-  const { peers, hosts, stop, expectStatus } = await startCluster(3, { hasCatalog: false })
-  await stop(2)
-  await expectStatus(409, 0, 'PUT /processes/n3', peers[3]!.address)
-  expect(hosts.get(0)!.list()).toEqual([])
-})
-
 test('the catalog stops at an unknown command', async () => {
   using warnings = captureWarnings(/this replica has failed/)
   const { hosts, post } = await startCluster(1)

@@ -2,7 +2,7 @@
 import { parseReplicaId } from '../shared-transport/replica-id.ts'
 import type { ClusterId, LogIndex, Membership, NodeId, Position, Term } from '../types.ts'
 
-/** The optional fields are absent in the data and the messages of release 0.8. */
+/** The optional fields are absent in the data of release 0.8. */
 export interface View {
   /** Distinguishes the groups that have had the same name (identity.ts). */
   readonly id?: string | undefined

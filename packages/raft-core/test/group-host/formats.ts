@@ -91,7 +91,8 @@ const recordsAndRequests = format({
   pinned: ({ directories, requests }) => ({
     process: namesIn(directories.map(({ process }) => process.record!)),
     groups: namesIn(directories.flatMap(({ groups }) => groups.map(({ record }) => record!))),
-    requests: namesIn(requests),
+    // Release 1.0 serves `move` and `setMembers` alike.
+    requests: namesIn(requests.map((each) => each.replace('"setMembers"', '"move"'))),
   }),
 })
 

@@ -4,7 +4,7 @@ import type { Stored } from '../../contracts/storage.ts'
 import { addressKnownToPeers } from '../../node/startup/copy-check.ts'
 import { processOf } from '../../shared-transport/replica-id.ts'
 import type { NodeId } from '../../types.ts'
-import { WITHOUT_HOST } from '../older-releases/older-peers.ts'
+import { WITHOUT_HOST } from '../rules/without-host.ts'
 import {
   asLoaded,
   asRemoved,

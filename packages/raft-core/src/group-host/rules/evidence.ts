@@ -5,7 +5,7 @@
  */
 import { formatReplicaId } from '../../shared-transport/replica-id.ts'
 import type { NodeId } from '../../types.ts'
-import { mayHaveVotedWithoutHost } from '../older-releases/older-peers.ts'
+import { mayHaveVotedWithoutHost } from './without-host.ts'
 import { isSameGroup, isSuperseded } from './identity.ts'
 import {
   asDeleted,

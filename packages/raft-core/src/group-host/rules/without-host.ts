@@ -1,17 +1,16 @@
-/** Works with the hosts of release 0.8, and with processes that run release 0.7 or no host. */
+/** Works with processes that have a shared transport, but no host. */
 import { RaftError } from '../../errors.ts'
 import type { SharedState } from '../../shared-transport/group-transport.ts'
 import { parseReplicaId, processOf } from '../../shared-transport/replica-id.ts'
-import type { NodeId, Position } from '../../types.ts'
+import type { NodeId } from '../../types.ts'
 import type { View } from '../view.ts'
 
 /** The record of a replica that was created without a host, or by a peer that has none. */
 export const WITHOUT_HOST = { generation: 0, state: 'live', predatesHost: true } as const
 
-/** Whether the process was last seen with release 0.7, or with only a shared transport. */
+/** Whether the process was last seen with only a shared transport. */
 export function isWithoutHost({ links }: SharedState, process: NodeId): boolean {
-  const kind = links.get(process)?.monitor.kind
-  return kind === 'old' || kind === 'transport'
+  return links.get(process)?.monitor.kind === 'transport'
 }
 
 /** Throws unless the processes of these members can all run them. */
@@ -20,8 +19,8 @@ export function checkGenerations(shared: SharedState, ids: readonly NodeId[]): v
   if (outdated === undefined || ids.every((id) => parseReplicaId(id).generation === 0)) return
   throw new RaftError(
     'MEMBERSHIP_CHANGE_REFUSED',
-    'a process can have a second replica of a group only if all its members run a group host ' +
-      `of release 0.8 or later, and ${outdated} does not; nothing was changed`,
+    'a process can have a second replica of a group only if all its members run a group host, ' +
+      `and ${outdated} does not; nothing was changed`,
   )
 }
 
@@ -35,14 +34,4 @@ export function mayHaveVotedWithoutHost(
   generation: number,
 ): boolean {
   return sender.predatesHost === true && generation === 0 && group.cluster !== null
-}
-
-/** Release 0.8 sends the index of a running replica only next to its view. */
-export function withIndex(view: View, { index }: Position): View {
-  return { index, ...view }
-}
-
-/** Replaces `isObsolete` in the reply to a move, which leaders before 0.11 omit. */
-export function isCancellation(message: string): boolean {
-  return message.startsWith('the move was cancelled')
 }
