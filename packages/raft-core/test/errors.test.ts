@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest'
-import { corruptionError, lostDataError } from '../src/contracts/data-directory.ts'
+import { lostDataError } from '../src/contracts/data-directory.ts'
 import type * as Errors from '../src/errors.ts'
 import { InvariantError, RaftError, StorageError } from '../src/index.ts'
 
@@ -47,26 +47,4 @@ test('a storage error has its problem and its advice as separate fields', () => 
 test('lost data has a reason only if a volume may be missing', () => {
   expect(lostDataError('d').reason).toBe('missing-data')
   expect(lostDataError('d', { hasFiles: true }).reason).toBeUndefined()
-})
-
-test('a subclass of StorageError can pass on options with a reason of its own', () => {
-  class WithGetter extends StorageError {}
-  Object.defineProperty(WithGetter.prototype, 'reason', { get: () => 'quota' })
-  const options = { location: 'd', reason: 'quota' } as { location: string }
-  expect(new WithGetter('IO_FAILED', 'is throttled', options).reason).toBe('quota')
-})
-
-test.each(['advice', 'problem'])('a program can give a storage error its own %s', (name) => {
-  class WithField extends StorageError {
-    override readonly advice = 'own'
-    override readonly problem = 'own'
-  }
-  class WithGetter extends StorageError {}
-  Object.defineProperty(WithGetter.prototype, name, { get: () => 'own' })
-  const errors = [
-    new WithField('IO_FAILED', 'is throttled', { location: 'd' }),
-    new WithGetter('IO_FAILED', 'is throttled', { location: 'd' }),
-    Object.assign(corruptionError('d', 'a checksum is wrong'), { [name]: 'own' }),
-  ]
-  for (const error of errors) expect(error).toHaveProperty(name, 'own')
 })

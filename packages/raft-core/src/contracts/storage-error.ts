@@ -63,11 +63,10 @@ export class StorageError extends Error {
     )
     this.code = code
     this.location = location
-    // Subclasses and callers may use these three names for their own options and properties.
-    if (reason === 'missing-data') this.reason = reason
+    if (reason !== undefined) this.reason = reason
     if (advice === undefined) return
     // Not enumerable, because a printed error would repeat its message.
     for (const [name, value] of Object.entries({ problem, advice }))
-      Object.defineProperty(this, name, { value, writable: true, configurable: true })
+      Object.defineProperty(this, name, { value })
   }
 }

@@ -56,7 +56,7 @@ test.each([
   await expect(world.restart('a', options)).rejects.toMatchObject({
     message: expect.stringContaining(advice),
     runningAt: 'at-a',
-    ...(isStored ? { reason: 'copy', rejection: 'copy' } : { reason: 'already-running' }),
+    reason: isStored ? 'copy' : 'already-running',
   })
   world.transportTraits = {}
   const [{ status }] = await Promise.allSettled([world.restart('a', options)])

@@ -113,7 +113,7 @@ describe('a node that has lost acknowledged entries', () => {
     else storage.appends.isShut = true
     await world.tick(2)
     const reason = fault === 'fails' ? 'Error: no space' : 'the write has timed out'
-    expect(await node.stopped).toMatchObject({ reason: 'lost-log', rejection: 'lost-log' })
+    expect(await node.stopped).toMatchObject({ reason: 'lost-log' })
     expect((await node.stopped)?.message).toContain(
       `That could not be recorded (${reason}), so keep this process stopped. If you still have`,
     )

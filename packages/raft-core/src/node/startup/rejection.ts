@@ -199,5 +199,6 @@ export function withoutRejection(stored: Stored): Stored {
  * @internal
  */
 export function rejectionOf(error: unknown): RejectionCause | undefined {
-  return (error as Pick<RaftError, 'rejection'> | null)?.rejection
+  const reason = (error as Pick<RaftError, 'reason'> | null)?.reason
+  return reason === 'copy' || reason === 'lost-log' ? reason : undefined
 }
