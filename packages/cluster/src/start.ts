@@ -2,7 +2,7 @@ import type { AllowUndefined } from '@coracle/raft-core'
 import { checkObject, copyOptions } from '@coracle/raft-core/checks'
 import { rejectionOf, warnUnknownCallOptions } from '@coracle/raft-core/internal'
 import { consoleLog, guardLog } from '@coracle/raft-core/log'
-import type { RunningMember } from './member/member.ts'
+import type { Member } from './member/member.ts'
 import { isRemoval } from './member/shutdown.ts'
 import { startInThisThread } from './member/start-member.ts'
 import { MEMBER_OPTIONS } from './options.ts'
@@ -31,7 +31,7 @@ import { startInWorker } from './thread/main/start-in-worker.ts'
  */
 export async function startMember<Result>(
   options: AllowUndefined<MemberOptions<Result>>,
-): Promise<RunningMember<Result>> {
+): Promise<Member<Result>> {
   checkObject('options', options)
   const start = options.workerThread === true ? startInWorker : startInThisThread
   const member = await start(copyOptions(options, MEMBER_OPTIONS) as MemberOptions<Result>)

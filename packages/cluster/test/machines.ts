@@ -7,7 +7,7 @@ import {
   inProcessNetwork,
   type LogEvent,
   type Network,
-  type RunningMember,
+  type Member,
 } from '../src/index.ts'
 import { start } from './support.ts'
 
@@ -19,14 +19,14 @@ export class Machine {
   sync: Promise<void> = Promise.resolve()
   readonly #options: ClusterOptions
   #disk = memoryDisk({ sync: () => this.sync })
-  #member: RunningMember<number> | undefined
+  #member: Member<number> | undefined
 
   constructor(address: string, options: ClusterOptions) {
     this.address = address
     this.#options = options
   }
 
-  get member(): RunningMember<number> {
+  get member(): Member<number> {
     if (this.#member === undefined) throw new Error(`${this.address} has not started`)
     return this.#member
   }
@@ -35,7 +35,7 @@ export class Machine {
     return this.events.flatMap(({ level, message }) => (level === 'info' ? [] : message)).join('\n')
   }
 
-  async start(options: ClusterOptions = {}): Promise<RunningMember<number>> {
+  async start(options: ClusterOptions = {}): Promise<Member<number>> {
     const { address } = this
     const log = (event: LogEvent): number => this.events.push(event)
     this.#member = await start({ ...this.#options, address, storage: this.open(), log, ...options })

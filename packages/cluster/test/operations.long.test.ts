@@ -16,7 +16,7 @@ import {
   readBackup,
   recoverMember,
   restoreBackup,
-  type RunningMember,
+  type Member,
 } from '../src/index.ts'
 import { COMMAND, start, startInRealTime, virtualNetwork } from './support.ts'
 
@@ -32,7 +32,7 @@ async function startThree(options: ClusterOptions = {}) {
   return { transports, shared, disks, members }
 }
 
-const findLeader = (members: readonly RunningMember[]) =>
+const findLeader = (members: readonly Member[]) =>
   eventually(() => {
     const leader = members.find(({ node }) => node.status().role === 'leader')
     expect(leader).toBeDefined()
@@ -71,7 +71,7 @@ function durableCounter(disk: { meta?: SnapshotMeta; count: number }): DurableSt
 test('every running member reports a failed voter in fetchHealth()', async () => {
   const events: LogEvent[] = []
   const { members } = await startThree({ log: (event) => events.push(event) })
-  const [a, b, c] = members as [RunningMember, RunningMember, RunningMember]
+  const [a, b, c] = members as [Member, Member, Member]
   await eventually(async () =>
     expect(await a.fetchHealth()).toMatchObject({ isReady: true, tolerance: 1, warnings: [] }),
   )
@@ -94,7 +94,7 @@ test('every running member reports a failed voter in fetchHealth()', async () =>
 
 test('the lead() callback is aborted on the old leader and started on the new leader', async () => {
   const { members, transports } = await startThree()
-  const runs: { member: RunningMember<number>; term: number; signal: AbortSignal }[] = []
+  const runs: { member: Member<number>; term: number; signal: AbortSignal }[] = []
   const leading = members.map((member) =>
     member.lead(async ({ signal, term }) => {
       runs.push({ member, term, signal })

@@ -9,7 +9,7 @@ import {
   inProcessNetwork,
   type MemberOptions,
   type Network,
-  type RunningMember,
+  type Member,
   startMember,
 } from '../src/index.ts'
 
@@ -36,7 +36,7 @@ export function virtualNetwork(): Network {
 }
 
 /** Starts a member in virtual time and closes it when the test finishes. */
-export function start(options: Options): Promise<RunningMember<number>> {
+export function start(options: Options): Promise<Member<number>> {
   return startOwned({ environment: virtualTime(), handOver: true, ...options })
 }
 
@@ -44,14 +44,14 @@ export function start(options: Options): Promise<RunningMember<number>> {
  * Starts a member in real time. Needed for sockets and files, because virtual time does not wait
  * for I/O.
  */
-export async function startInRealTime(options: Options): Promise<RunningMember<number>> {
+export async function startInRealTime(options: Options): Promise<Member<number>> {
   const member = await startOwned({ ...REAL_TICKS, ...options })
   const hasOwnTiming = 'tickMs' in options || 'electionTicks' in options
   if (options.address !== undefined && !hasOwnTiming) await extendElectionTimeout(member.node)
   return member
 }
 
-function startOwned(options: Options): Promise<RunningMember<number>> {
+function startOwned(options: Options): Promise<Member<number>> {
   const ended = new AbortController()
   const starting = startMember({
     stateMachine: counter(),

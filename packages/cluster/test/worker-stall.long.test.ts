@@ -5,7 +5,7 @@ import { setTimeout } from 'node:timers/promises'
 import type * as Threads from 'node:worker_threads'
 import { freeAddresses, REAL_TICKS, until } from '@coracle/tooling-test-support'
 import { expect, onTestFinished, test, vi } from 'vitest'
-import type { LogEvent, MemberOptions, RunningMember } from '../src/index.ts'
+import type { LogEvent, MemberOptions, Member } from '../src/index.ts'
 import { COMMAND, startInRealTime } from './support.ts'
 
 const [RUNNING, STALL_REQUESTED, STALLED] = [0, 1, 2]
@@ -35,7 +35,7 @@ vi.mock('node:worker_threads', async (original) => {
 })
 
 interface Started {
-  readonly member: RunningMember<number>
+  readonly member: Member<number>
   readonly events: readonly string[]
   /** Blocks the member's worker thread, and returns a function that resumes it. */
   readonly stall: () => Promise<() => void>

@@ -18,9 +18,4 @@ export {
   type RestoreEmbeddedAtOptions,
   type RestoreEmbeddedOptions,
 } from './offline.ts'
-export {
-  type Embedded,
-  type EmbeddedOptions,
-  type RunningEmbedded,
-  startEmbedded,
-} from './start.ts'
+export { type Embedded, type EmbeddedOptions, startEmbedded } from './start.ts'

@@ -11,7 +11,7 @@ import {
   guardLog,
   loggedDiskSpace,
   MEMBER_OPTIONS,
-  type RunningMember,
+  type Member,
   startMember,
 } from '@coracle/cluster'
 import {
@@ -86,13 +86,10 @@ export interface EmbeddedOptions
  * A running embedded server. `client` is an in-process client, and `member` provides health checks
  * and backups.
  */
-export type Embedded = Pick<
-  ClusteredServer<RunningMember<KvResult>>,
+export interface Embedded extends Pick<
+  ClusteredServer<Member<KvResult>>,
   'client' | 'connect' | 'member' | 'addresses' | 'close' | typeof Symbol.asyncDispose
->
-
-/** The server handle returned by {@link startEmbedded}. */
-export interface RunningEmbedded extends Embedded {
+> {
   /**
    * Returns server, cluster and custom metrics in Prometheus text format. They are also served at
    * `/metrics` on the `listenClients` addresses.
@@ -142,9 +139,7 @@ const MAX_REQUEST_BYTES = 16 << 20
  * await using server = await startEmbedded({ location: './data' })
  * await server.client.put('greeting', 'hello')
  */
-export async function startEmbedded(
-  options: AllowUndefined<EmbeddedOptions>,
-): Promise<RunningEmbedded> {
+export async function startEmbedded(options: AllowUndefined<EmbeddedOptions>): Promise<Embedded> {
   checkObject('options', options)
   const location = resolveLocation(options.location)
   const clock = systemEnvironment()
@@ -166,7 +161,7 @@ export async function startEmbedded(
   }
 }
 
-async function start(options: EmbeddedOptions): Promise<RunningEmbedded> {
+async function start(options: EmbeddedOptions): Promise<Embedded> {
   const {
     listenClients = [],
     insecureClients = false,
@@ -260,10 +255,10 @@ async function start(options: EmbeddedOptions): Promise<RunningEmbedded> {
 }
 
 function toEmbedded(
-  server: ClusteredServer<RunningMember<KvResult>>,
+  server: ClusteredServer<Member<KvResult>>,
   keys: AsyncDisposable,
   backup: Pick<RunningBackup, 'close'> | undefined,
-): Embedded {
+): Omit<Embedded, 'metrics' | 'addMetrics'> {
   let closed: Promise<void> | undefined
   const stop = async (): Promise<void> => {
     await using _ = keys

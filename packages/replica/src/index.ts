@@ -33,7 +33,6 @@ export type {
   MemberStatus,
   Replica,
   ReplicaStatus,
-  RunningReplica,
   SelectOptions,
   StateIn,
 } from './replica/replica.ts'

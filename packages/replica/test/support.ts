@@ -13,7 +13,6 @@ import {
   type Machine,
   type Replica,
   type ReplicaOptions,
-  type RunningReplica,
   startReplica,
 } from '../src/index.ts'
 
@@ -30,7 +29,7 @@ export const counter: Machine<Count, { add: (context: Context<Count>, by: number
 type Start = <State extends object, Own>(
   machine: Machine<State, Own>,
   options: ReplicaOptions,
-) => Promise<RunningReplica<State, Own>>
+) => Promise<Replica<State, Own>>
 
 export function virtualNetwork(): Network {
   return inProcessNetwork(memoryNetwork({ environment: virtualTime() }))
@@ -65,7 +64,7 @@ export interface Cluster {
     address: string,
     machine: Machine<State, Own>,
     options?: ReplicaOptions,
-  ): Promise<RunningReplica<State, Own>>
+  ): Promise<Replica<State, Own>>
   /** Simulates a crash by discarding the member's subsequent disk writes. */
   crash(address: string): void
   /** Returns all members' log messages of the given type. */

@@ -3,4 +3,4 @@ export { memoryStorage } from './memory-storage.ts'
 
 // Simulating restarts and crashes
 export { memoryDisk } from './memory-storage.ts'
-export type { MemoryDiskOptions, MemoryDisk, ClosableMemoryDisk } from './memory-storage.ts'
+export type { MemoryDiskOptions, MemoryDisk } from './memory-storage.ts'

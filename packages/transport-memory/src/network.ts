@@ -40,7 +40,7 @@ export interface MemoryNetwork {
    * Creates a transport for `id`, which is connected from `start` until it is disposed. Peers are
    * identified by id only; addresses are ignored.
    */
-  transport(id: NodeId): Transport
+  transport(id: NodeId): Transport & Closable
 
   /**
    * Disconnects `a` and `b`. Drops all messages between them, including in-flight messages, and
@@ -71,15 +71,8 @@ export interface MemoryNetwork {
   intercept(rule: Rule): () => void
 }
 
-/** A {@link MemoryNetwork} whose transports also have a `close` method. */
-export interface ClosableMemoryNetwork extends MemoryNetwork {
-  transport(id: NodeId): Transport & Closable
-}
-
 /** Creates a network, initially without faults. */
-export function memoryNetwork(
-  options: AllowUndefined<MemoryNetworkOptions> = {},
-): ClosableMemoryNetwork {
+export function memoryNetwork(options: AllowUndefined<MemoryNetworkOptions> = {}): MemoryNetwork {
   checkObject('options', options)
   warnUnknownOptions('memoryNetwork', options, ['environment', 'maxQueuedMessages'])
   const maxQueuedMessages = options.maxQueuedMessages ?? 100_000
@@ -89,7 +82,7 @@ export function memoryNetwork(
   return new Network(options.environment ?? systemEnvironment(), maxQueuedMessages)
 }
 
-class Network implements ClosableMemoryNetwork, NetworkAccess {
+class Network implements MemoryNetwork, NetworkAccess {
   readonly environment: Environment
   readonly maxQueuedMessages: number
   readonly faults: Faults

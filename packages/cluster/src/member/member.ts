@@ -3,7 +3,7 @@ import type { Health } from '../health.ts'
 import type { Leadership } from './lead.ts'
 
 /** A Raft node with automatic membership management. */
-export interface Member<Result = unknown> extends AsyncDisposable {
+export interface Member<Result = unknown> extends AsyncDisposable, Operations {
   /** The underlying Raft node, for proposals, reads and status. It is disposed with the member. */
   readonly node: RaftNode<Result>
 
@@ -34,6 +34,21 @@ export interface Member<Result = unknown> extends AsyncDisposable {
    * disposing the member.
    */
   close(): Promise<void>
+
+  /**
+   * Runs the first phase of `close`, so that callers can drain requests before the node stops.
+   * Marks the member as not ready, aborts `lead` callbacks and lets a learner replace it as a
+   * voter. Never rejects; failures are reported by `close`.
+   *
+   * @internal
+   */
+  retire?(): Promise<void>
+  /**
+   * Deletes the log segments that are kept for reuse. Has no effect on a custom `storage`.
+   *
+   * @internal
+   */
+  defragment?(): Promise<void>
 }
 
 /** Health, leadership and backup operations, independent of the state machine. */
@@ -77,22 +92,4 @@ export interface Operations {
    * await pipeline(member.backup(), response)
    */
   backup(options?: ReadOptions): AsyncIterable<Uint8Array>
-}
-
-/** The result of `startMember`. */
-export interface RunningMember<Result = unknown> extends Member<Result>, Operations {
-  /**
-   * Runs the first phase of `close`, so that callers can drain requests before the node stops.
-   * Marks the member as not ready, aborts `lead` callbacks and lets a learner replace it as a
-   * voter. Never rejects; failures are reported by `close`.
-   *
-   * @internal
-   */
-  retire?(): Promise<void>
-  /**
-   * Deletes the log segments that are kept for reuse. Has no effect on a custom `storage`.
-   *
-   * @internal
-   */
-  defragment?(): Promise<void>
 }

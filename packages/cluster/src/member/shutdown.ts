@@ -1,6 +1,6 @@
 /** Shutdown and removal operations: `close`, `leave` and `remove`. */
 import { type NodeId, RaftError, type RaftNode, type Waiting } from '@coracle/raft-core'
-import type { Operations, RunningMember } from './member.ts'
+import type { Operations, Member } from './member.ts'
 import type { MemberContext } from './context.ts'
 import type { Lifetime } from './lifetime.ts'
 import type { Supervisor } from './supervisor.ts'
@@ -10,7 +10,7 @@ export function shutdownOperations(
   supervisor: Supervisor,
   { self, lifetime }: MemberContext,
   closing: AbortController,
-): Omit<RunningMember, 'node' | keyof Operations> {
+): Omit<Member, 'node' | keyof Operations> {
   const leave = async (waiting: Waiting = {}): Promise<void> => {
     await supervisor.remove(self, waiting).catch((error: unknown) => {
       // A `REMOVED` error means success: the node applied its own removal and stopped before the
@@ -41,7 +41,7 @@ export function closeOperations(
   lifetime: Lifetime,
   closing: AbortController,
   steps: { resign(): Promise<void>; stop(): void; hasFailed?(): boolean },
-): Pick<RunningMember, 'stopped' | 'retire' | 'close' | typeof Symbol.asyncDispose> {
+): Pick<Member, 'stopped' | 'retire' | 'close' | typeof Symbol.asyncDispose> {
   let retired: Promise<void> | undefined
   let isReported = false
   const retire = (): Promise<void> => {

@@ -1,4 +1,4 @@
-import type { Member, Operations } from '@coracle/cluster'
+import type { Member } from '@coracle/cluster'
 import type { LogIndex, NodeId, Peer, ReadOptions, Role, Waiting } from '@coracle/raft-core'
 import type { Calls } from '../calls.ts'
 import type { Alarm } from '../local/alarms.ts'
@@ -30,7 +30,10 @@ export interface SelectOptions {
  * A replica of a state machine. All methods work on both leaders and followers. Write the type as
  * `Replica<typeof machine>`, or pass the state and command types explicitly.
  */
-export interface Replica<State, Own = CommandsIn<State>> extends Omit<Member, 'node'> {
+export interface Replica<State, Own = CommandsIn<State>> extends Omit<
+  Member,
+  'node' | 'retire' | 'defragment'
+> {
   /**
    * The state machine's commands. A call resolves with a copy of the result once the command is
    * committed and applied locally. The command is applied exactly once if the call resolves, and at
@@ -73,10 +76,6 @@ export interface Replica<State, Own = CommandsIn<State>> extends Omit<Member, 'n
    */
   close(): Promise<void>
 }
-
-/** The replica returned by `startReplica`. Adds health checks, backups and leader-only tasks. */
-export interface RunningReplica<State, Own = CommandsIn<State>>
-  extends Replica<State, Own>, Operations {}
 
 export interface ReplicaStatus {
   readonly id: NodeId

@@ -7,7 +7,7 @@ import { LocalState } from '../local/local-state.ts'
 import { type Machine, Versions } from '../machine.ts'
 import { REPLICA_OPTIONS, type ReplicaOptions, resolveSettings } from '../options.ts'
 import { describeRelease } from '../state/release.ts'
-import type { RunningReplica } from './replica.ts'
+import type { Replica } from './replica.ts'
 import { Runtime } from './runtime.ts'
 
 /**
@@ -28,7 +28,7 @@ import { Runtime } from './runtime.ts'
 export async function startReplica<State extends object, Own>(
   machine: Machine<State, Own>,
   options: AllowUndefined<ReplicaOptions>,
-): Promise<RunningReplica<State, Own>> {
+): Promise<Replica<State, Own>> {
   const versions = new Versions(machine)
   const newest = versions.get(versions.newest)
   const { settings, cluster } = resolveSettings(

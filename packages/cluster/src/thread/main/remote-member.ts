@@ -4,7 +4,7 @@ import type { Health } from '../../health.ts'
 import { type MemberContext, succeeds } from '../../member/context.ts'
 import { LazyStream } from '../../member/lazy-stream.ts'
 import { leadOperation } from '../../member/lead.ts'
-import type { RunningMember } from '../../member/member.ts'
+import type { Member } from '../../member/member.ts'
 import { notReady, withDiskProblems } from '../../member/monitor.ts'
 import { closeOperations } from '../../member/shutdown.ts'
 import type { ToWorker } from '../shared/calls.ts'
@@ -27,7 +27,7 @@ interface Parts extends Pick<MemberContext, 'settings' | 'lifetime' | 'space'> {
 }
 
 /** Creates a main-thread proxy for the member that runs in the worker thread. */
-export function remoteMember<Result>(node: RaftNode<Result>, parts: Parts): RunningMember<Result> {
+export function remoteMember<Result>(node: RaftNode<Result>, parts: Parts): Member<Result> {
   const { worker, requests, approvals, stalls, settings, lifetime } = parts
   const closing = new AbortController()
   const qualify = (known: Health): Health => {

@@ -3,7 +3,7 @@ import { checkStateMachine } from '@coracle/raft-core/internal'
 import { checkOptional } from '@coracle/raft-core/checks'
 import type { Health } from '../../health.ts'
 import { Lifetime } from '../../member/lifetime.ts'
-import type { RunningMember } from '../../member/member.ts'
+import type { Member } from '../../member/member.ts'
 import { openSpace } from '../../member/open-data.ts'
 import { type MemberOptions, resolveSettings } from '../../options.ts'
 import type { ToWorker, WorkerSetup } from '../shared/calls.ts'
@@ -24,7 +24,7 @@ import { StateMachineHost } from './state-machine-host.ts'
 /** Starts a member in a worker thread. Only the state machine and callbacks stay in this thread. */
 export async function startInWorker<Result>(
   options: MemberOptions<Result>,
-): Promise<RunningMember<Result>> {
+): Promise<Member<Result>> {
   const settings = resolveSettings(options)
   const { stateMachine, signal, wrapNetwork } = options
   signal?.throwIfAborted()

@@ -7,7 +7,7 @@ import {
 } from '@coracle/raft-core'
 import type { Health } from '../../health.ts'
 import type { MemberContext } from '../../member/context.ts'
-import type { RunningMember } from '../../member/member.ts'
+import type { Member } from '../../member/member.ts'
 import { notReady } from '../../member/monitor.ts'
 import { startInThisThread } from '../../member/start-member.ts'
 import type { MemberOptions } from '../../options.ts'
@@ -29,7 +29,7 @@ export class MemberHost {
   readonly #streams: Streams
   readonly #events: EventQueue
   readonly #health: SharedValue<Health>
-  #member: RunningMember | undefined
+  #member: Member | undefined
   #watchdog: Watchdog | undefined
   #gate: ProposalGate | undefined
 
@@ -131,7 +131,7 @@ export class MemberHost {
     )
   }
 
-  #serveMember(member: RunningMember): void {
+  #serveMember(member: Member): void {
     const gate = this.#gate
     assert(gate !== undefined, 'the node starts before the member')
     this.#main.serve({
