@@ -1,7 +1,7 @@
 /**
  * Serves a member's built-in console at `/console`. The code is loaded lazily on the first request.
  */
-import type { RunningEtcdServer } from '@coracle/etcd-api'
+import type { EtcdServer } from '@coracle/etcd-api'
 import { clientOver } from '@coracle/etcd-client/carrier'
 import { type OnHttp, sendError } from './http.ts'
 import type { Connect } from './operations/tables/changes.ts'
@@ -10,7 +10,7 @@ import type { Routes } from './routes.ts'
 const BASE = '/console/'
 
 export function memberConsole(
-  server: () => Promise<Pick<RunningEtcdServer, 'client' | 'carrier'>>,
+  server: () => Promise<Pick<EtcdServer, 'client' | 'carrier'>>,
   maxRequestBytes: number,
 ): OnHttp {
   let routes: Promise<Routes> | undefined

@@ -45,7 +45,7 @@ export async function* etcdSnapshotPieces(
 }
 
 /** Splits a stream of `sizeBytes` bytes into 32 KiB chunks and appends its checksum. */
-export async function* piecesWithDigest(
+async function* piecesWithDigest(
   chunks: AsyncIterable<Uint8Array>,
   sizeBytes: number,
 ): AsyncGenerator<SnapshotPiece> {

@@ -2,17 +2,17 @@
  * In-process clients for embedded members. They support failover, survive restarts and share a
  * test-controlled clock.
  */
-import type { ClientOptions } from '@coracle/etcd-client'
+import type { ClientOptions, EtcdClient } from '@coracle/etcd-client'
 import {
   type Carrier,
   CLIENT_OPTIONS,
   type Connection,
   NotSentError,
+  clientOver,
 } from '@coracle/etcd-client/carrier'
 import type { Environment } from '@coracle/raft-core'
 import { copyOptions, warnUnknownOptions } from '@coracle/raft-core/checks'
 import { stopped } from '../protocol/errors.ts'
-import { type InProcessClient, inProcessClient } from '../server/in-process/client.ts'
 import type { Member } from './member.ts'
 import { AdjustableClock } from './adjustable-clock.ts'
 
@@ -32,9 +32,9 @@ export class Clients {
     this.#clock = new AdjustableClock(environment)
   }
 
-  connect(slots: readonly MemberSlot[], options: ClientOptions = {}): InProcessClient {
+  connect(slots: readonly MemberSlot[], options: ClientOptions = {}): EtcdClient {
     warnUnknownOptions('connect', { ...options }, CLIENT_OPTIONS)
-    return inProcessClient(this.#carrier(slots), {
+    return clientOver(this.#carrier(slots), {
       ...copyOptions(options, CLIENT_OPTIONS),
       environment: this.#clock,
     })

@@ -18,7 +18,7 @@ import { checkFunction, copyOptions, omitUndefined } from '@coracle/raft-core/ch
 import { hasUnappliedAuthChange } from '../services/access/unapplied-auth.ts'
 import { etcdMetrics } from '../services/metrics/etcd-metrics.ts'
 import { memberIdOf } from '../protocol/ids.ts'
-import { type EtcdServerOptions, type RunningEtcdServer, serveEtcd } from '../server/server.ts'
+import { type EtcdServerOptions, type EtcdServer, serveEtcd } from '../server/server.ts'
 import { SERVER_OPTIONS, warnUnknownServerOptions } from '../services/options/unknown-options.ts'
 import { Clients } from './clients.ts'
 import type { Controls } from './controls.ts'
@@ -81,7 +81,7 @@ export interface ClusteredServerOptions<Started extends StartedMember>
  * not available, because they would release locks held by other processes.
  */
 export interface ClusteredServer<Started extends StartedMember>
-  extends RunningEtcdServer, Pick<Controls, 'client' | 'connect'> {
+  extends EtcdServer, Pick<Controls, 'client' | 'connect'> {
   /**
    * The cluster member created by the `cluster` option. Use it to access `leave` and `stopped`.
    * Closing the server also closes the member.
@@ -119,7 +119,7 @@ export async function startClusteredServer<Started extends StartedMember>(
   })
   const { node } = started
   const clients = new Clients(environment)
-  let server: RunningEtcdServer | undefined
+  let server: EtcdServer | undefined
   let stopped: Promise<void> | undefined
   let published: Promise<void> | undefined
   const stop = async (): Promise<void> => {

@@ -1,5 +1,5 @@
 /** Test controls for an embedded server or cluster. All changes are replicated through the log. */
-import type { ClientOptions } from '@coracle/etcd-client'
+import type { ClientOptions, EtcdClient } from '@coracle/etcd-client'
 import {
   attributeCommand,
   encodeCommand,
@@ -8,17 +8,16 @@ import {
 } from '@coracle/kv-state-machine'
 import { checkInteger } from '@coracle/raft-core/checks'
 import { kvError } from '../protocol/errors.ts'
-import type { InProcessClient } from '../server/in-process/client.ts'
 import type { Clients, MemberSlot } from './clients.ts'
 import type { Member } from './member.ts'
 
 export interface Controls {
   /** A client in the same process. */
-  readonly client: InProcessClient
+  readonly client: EtcdClient
   /**
    * Creates an additional client, for example to authenticate as a user or simulate a client crash.
    */
-  connect(options?: ClientOptions): InProcessClient
+  connect(options?: ClientOptions): EtcdClient
   /**
    * Deletes all keys, leases, users, roles and alarms, and disables authentication. Clients stay
    * connected, watches receive delete events, and the revision is not reset.

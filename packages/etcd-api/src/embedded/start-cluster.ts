@@ -1,8 +1,8 @@
 /** An in-process test cluster whose members can be stopped, restarted and partitioned. */
+import type { EtcdClient } from '@coracle/etcd-client'
 import { systemEnvironment } from '@coracle/raft-core'
 import { checkArray, checkInteger, copyOptions } from '@coracle/raft-core/checks'
 import type { EtcdId } from '../protocol/ids.ts'
-import type { InProcessClient } from '../server/in-process/client.ts'
 import { SERVER_OPTIONS, warnUnknownServerOptions } from '../services/options/unknown-options.ts'
 import { Clients } from './clients.ts'
 import { type Controls, controls } from './controls.ts'
@@ -26,7 +26,7 @@ export interface ClusterMember {
   /** The member's client URLs, which are stable across restarts. */
   readonly endpoints: readonly string[]
   /** A client pinned to this member. */
-  readonly client: InProcessClient
+  readonly client: EtcdClient
   readonly isRunning: boolean
   /** Stops the member without transferring leadership. Its data is preserved. */
   stop(): Promise<void>

@@ -103,8 +103,8 @@ test.each([
   },
 )
 
-test.each(['::1', '[::1]'])('the host whitelist accepts an IPv6 address as %s', async (entry) => {
-  await using server = await startServer({ listen, hostWhitelist: ['127.0.0.1', entry] })
+test('the host whitelist has IPv6 addresses without brackets', async () => {
+  await using server = await startServer({ listen, hostWhitelist: ['127.0.0.1', '::1'] })
   expect(await put(server.addresses[0]!, { host: '[::1]:2379' })).toBe(200)
 })
 

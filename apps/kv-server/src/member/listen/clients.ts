@@ -4,7 +4,7 @@ import {
   type EtcdMetrics,
   etcdServer,
   type EtcdServerOptions,
-  type RunningEtcdServer,
+  type EtcdServer,
 } from '@coracle/etcd-api'
 import manifest from '../../../package.json' with { type: 'json' }
 import type { Log } from '../../base/log/log.ts'
@@ -36,7 +36,7 @@ const SHUTDOWN_MS = 5_000
 
 /** The part of a running client API that the member uses. */
 export type ClientApi = Pick<
-  RunningEtcdServer,
+  EtcdServer,
   'answerForwarded' | 'raiseAlarm' | 'endInitialSync' | typeof Symbol.asyncDispose
 >
 

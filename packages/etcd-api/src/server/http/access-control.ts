@@ -106,11 +106,9 @@ function hostRule(options: AccessOptions): Rule {
       421,
       `the host ${JSON.stringify(host)} is not in ${list}`,
     ]
-    // etcd lists IPv6 addresses without brackets. Earlier releases required them.
+    // As in etcd, the list has IPv6 addresses without brackets.
     if (whitelist !== null)
-      return whitelist.has(host) || whitelist.has(withoutBrackets(host))
-        ? null
-        : refusal('--host-whitelist')
+      return whitelist.has(withoutBrackets(host)) ? null : refusal('--host-whitelist')
     if (names.has(ANY) || !isBrowserRequest(request)) return null
     if (origin !== undefined && corsOrigins?.includes(origin) === true) return null
     return names.has(host) || bypassesDns(host) ? null : refusal('--browser-hosts (browserHosts)')

@@ -4,12 +4,7 @@ import { type AuthRequest, encodeCommand } from '@coracle/kv-state-machine'
 import { etcdClient } from '@coracle/etcd-client'
 import { RaftError } from '@coracle/raft-core'
 import { describe, expect, onTestFinished, test } from 'vitest'
-import {
-  createEtcdServices,
-  type EtcdServerOptions,
-  type Rpc,
-  type RunningEtcdServer,
-} from '../../../src/index.ts'
+import { createEtcdServices, type EtcdServerOptions, type Rpc } from '../../../src/index.ts'
 import { memberServices } from '../../../src/services/services.ts'
 import { FakeCall } from '../../support/fake-call.ts'
 import { outcomeOf } from '../../support/guarded.ts'
@@ -264,7 +259,7 @@ describe('a waiting request counts towards maxPendingBytes', () => {
       'JSON',
       ({ address }) => fetch(`http://${address}/v3/kv/range`, { method: 'POST', body: json }),
     ],
-    ['an in-process client', ({ server }) => (server as RunningEtcdServer).client.get(large.key)],
+    ['an in-process client', ({ server }) => server.client.get(large.key)],
   ])('a linearizable read through %s', async (_, read) => {
     await using member = await startHarness({ limits })
     member.node.hold()
