@@ -4,9 +4,9 @@
  * @packageDocumentation
  */
 export { TablesError, type TablesErrorCode } from './base/errors.ts'
-export { type Database, database, type OpenDatabase } from './database.ts'
+export { database, type OpenDatabase } from './database.ts'
 export type { Key, Scalar } from './format/keys.ts'
-export type { QueryTables, Transaction, TransactionTables, View } from './handles.ts'
+export type { QueryTables, TransactionTables } from './handles.ts'
 export type { CallOutcome, TracedCall } from './observation/calls.ts'
 export type {
   CloseOptions,
@@ -21,10 +21,8 @@ export {
   type Delivery,
   type Job,
   type JobPage,
-  type Queue,
   queue,
   type QueueDefinition,
-  type ReadonlyQueue,
   type WorkOptions,
 } from './queues/definition.ts'
 export { JobError } from './queues/failures.ts'
@@ -35,8 +33,6 @@ export {
   type ListOptions,
   type Page,
   type PageOptions,
-  type ReadonlyTable,
-  type Table,
   table,
   type TableDefinition,
   type TableListOptions,

@@ -1,13 +1,13 @@
 /** Long calls must yield to the event loop, so that an embedded member can keep running. */
 import { startServer } from '@coracle/etcd-api'
 import { expect, test, vi } from 'vitest'
-import { database, table, type View } from '../src/index.ts'
+import { database, table, type QueryTables } from '../src/index.ts'
 import { range } from './support/server.ts'
 
 const TABLES = { rows: table({ indexes: { byGroup: { on: ['group'] } } }) }
 const ROWS = 3_000
 
-test.for<[string, (tables: View<typeof TABLES>) => Promise<unknown[]>]>([
+test.for<[string, (tables: QueryTables<typeof TABLES>) => Promise<unknown[]>]>([
   ['a list', ({ rows }) => rows.list()],
   ['a reverse list', ({ rows }) => rows.list({ reverse: true, limit: ROWS })],
   ['an index scan', ({ rows }) => rows.byGroup.list()],

@@ -5,7 +5,7 @@
 import { join } from 'node:path'
 import { ReleasedData, until } from '@coracle/tooling-test-support'
 import { expect, test, vi } from 'vitest'
-import { type Database, type Key, queue, table, typed } from '../src/index.ts'
+import { type OpenDatabase, type Key, queue, table, typed } from '../src/index.ts'
 import { fetchContents, fetchJobs, fetchRows, Reader } from '../src/inspect.ts'
 import { HOUR_MS, NOW, useSampleDirectory } from './support/key-samples.ts'
 import { useServer } from './support/server.ts'
@@ -44,7 +44,7 @@ const INDEXED_TAGS = {
   tags: table({ key: typed<number>(), indexes: { byName: { on: ['name'], unique: true } } }),
 }
 
-type Db = Database<typeof TABLES>
+type Db = OpenDatabase<typeof TABLES>
 
 /**
  * Writes the test data and saves all keys as a fixture. A job is still running at that point, as it

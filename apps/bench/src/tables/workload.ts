@@ -1,6 +1,6 @@
 /** A single-row read-modify-write workload for the contention and table size benchmarks. */
 import type { EtcdClient } from '@coracle/etcd-client'
-import { type Database, database, table } from '@coracle/tables'
+import { type OpenDatabase, database, table } from '@coracle/tables'
 
 export interface Account {
   readonly count: number
@@ -25,7 +25,7 @@ const PREFIX = 'bench/'
 const TABLES: { accounts: ReturnType<typeof table<Account>> } = { accounts: table<Account>() }
 const ROWS_PER_TRANSACTION = 1_000
 
-export type Accounts = Database<typeof TABLES>
+export type Accounts = OpenDatabase<typeof TABLES>
 
 export function openAccounts(etcd: EtcdClient): Accounts {
   return database(etcd, { prefix: PREFIX, tables: TABLES })

@@ -36,8 +36,8 @@ export interface Job<Payload = unknown> {
   readonly group?: string
 }
 
-/** Read-only access to a queue. */
-export interface ReadonlyQueue<Payload = unknown> {
+/** Queue operations available in a query. */
+export interface QueueInQuery<Payload> {
   /**
    * Lists waiting and running jobs. Jobs that belong to a group come first, sorted by group and due
    * time. The other jobs follow, sorted by due time. There is no limit by default.
@@ -49,26 +49,6 @@ export interface ReadonlyQueue<Payload = unknown> {
    * their payload.
    */
   listDead(options?: { readonly limit?: number; readonly after?: string }): Promise<Job<Payload>[]>
-}
-
-/** Read-write access to a queue within a transaction. */
-export interface Queue<Payload = unknown, Input = Payload> extends ReadonlyQueue<Payload> {
-  /**
-   * Adds a job and returns its id. The job is enqueued when the transaction commits, and can run
-   * once `delayMs` has elapsed on this process's clock. Throws the same errors as a table's `put`.
-   */
-  add(payload: Input, options?: { readonly delayMs?: number }): string
-  /**
-   * Requeues a dead-lettered job immediately, keeping its id and resetting its attempt count.
-   * Returns false if the job is not found.
-   */
-  retry(id: string): Promise<boolean>
-  /** Deletes a dead-lettered job. Returns false if the job is not found. */
-  discard(id: string): Promise<boolean>
-}
-
-/** Queue operations available in a query. */
-export interface QueueInQuery<Payload> extends ReadonlyQueue<Payload> {
   /** Counts waiting and running jobs. With `group`, counts only that group's waiting jobs. */
   count(options?: { readonly group?: string | undefined }): Promise<number>
   /** Counts the jobs in the dead-letter queue. */
@@ -94,15 +74,13 @@ export interface AddOptions {
   readonly delayMs?: number | undefined
   /**
    * The job's group, such as a tenant id. Workers take jobs from the groups in round-robin order,
-   * and run at most `concurrencyPerGroup` jobs per group. Using groups or deduplication keys makes
-   * the database incompatible with release 0.3.
+   * and run at most `concurrencyPerGroup` jobs per group.
    */
   readonly group?: string | undefined
 }
 
 /** Queue operations available in a transaction. */
-export interface QueueInTransaction<Payload, Input>
-  extends QueueInQuery<Payload>, Queue<Payload, Input> {
+export interface QueueInTransaction<Payload, Input> extends QueueInQuery<Payload> {
   /**
    * Adds a job with a deduplication key and resolves to its id. You must await the result.
    *
@@ -123,6 +101,13 @@ export interface QueueInTransaction<Payload, Input>
    * since you listed it is not found.
    */
   cancel(job: Pick<Job, 'id' | 'dueAt' | 'group'> | { readonly key: Key }): Promise<boolean>
+  /**
+   * Requeues a dead-lettered job immediately, keeping its id and resetting its attempt count.
+   * Returns false if the job is not found.
+   */
+  retry(id: string): Promise<boolean>
+  /** Deletes a dead-lettered job. Returns false if the job is not found. */
+  discard(id: string): Promise<boolean>
 }
 
 /** The second argument of a job handler. */

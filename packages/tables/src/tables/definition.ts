@@ -212,31 +212,6 @@ type IndexOn<Types extends TableTypes, Fields> = {
     values?: Given,
     options?: ListOptions<Bound, Entry<Types>> & CheckBound<Bound, Given, Fields>,
   ): Promise<Entry<Types>[]>
-}
-
-/** Read-only access to a table. Indexes are exposed as properties. */
-export type ReadonlyTable<Types extends TableTypes = TableTypes> = TableReader<Types> & {
-  readonly [Name in keyof Types['indexes']]: IndexOn<
-    Types,
-    IndexFields<Types['row'], Types['indexes'][Name]>
-  >
-}
-
-/** Read-write access to a table. Reads see the transaction's own writes. */
-export type Table<Types extends TableTypes = TableTypes> = ReadonlyTable<Types> & TableWriter<Types>
-
-interface TableQueries<Types extends TableTypes> {
-  /** Counts the rows that `list` would return. Fetches only expired rows that await deletion. */
-  count<Prefix extends AnyValues = string | readonly (string | number)[], From = Key, To = Key>(
-    options?: TableBounds & Within<Types, Prefix, From, To>,
-  ): Promise<number>
-  /** Paginated version of `list`, with a URL-safe cursor. */
-  page<Prefix extends AnyValues = string | readonly (string | number)[], From = Key, To = Key>(
-    options?: TablePageOptions & Within<Types, Prefix, From, To>,
-  ): Promise<Page<Types>>
-}
-
-interface IndexQueries<Types extends TableTypes, Fields> {
   /** Counts the rows that `list` would return. Fetches only expired rows that await deletion. */
   count<const Given extends AnyValues | undefined = undefined, Bound extends Scalar = Scalar>(
     this: CheckValues<Given, Fields>,
@@ -254,20 +229,31 @@ interface IndexQueries<Types extends TableTypes, Fields> {
   ): Promise<Page<Types>>
 }
 
+interface TableQueries<Types extends TableTypes> {
+  /** Counts the rows that `list` would return. Fetches only expired rows that await deletion. */
+  count<Prefix extends AnyValues = string | readonly (string | number)[], From = Key, To = Key>(
+    options?: TableBounds & Within<Types, Prefix, From, To>,
+  ): Promise<number>
+  /** Paginated version of `list`, with a URL-safe cursor. */
+  page<Prefix extends AnyValues = string | readonly (string | number)[], From = Key, To = Key>(
+    options?: TablePageOptions & Within<Types, Prefix, From, To>,
+  ): Promise<Page<Types>>
+}
+
 /**
- * Table operations available in a query. If the table has an index named `count` or `page`, the
- * index hides the method of the same name.
+ * Table operations available in a query. Indexes are exposed as properties. An index named `count` or
+ * `page` hides the method of the same name.
  */
-export type TableInQuery<Types extends TableTypes> = ReadonlyTable<Types> &
+export type TableInQuery<Types extends TableTypes> = TableReader<Types> &
   Omit<TableQueries<Types>, keyof Types['indexes']> & {
-    readonly [Name in keyof Types['indexes']]: IndexQueries<
+    readonly [Name in keyof Types['indexes']]: IndexOn<
       Types,
       IndexFields<Types['row'], Types['indexes'][Name]>
     >
   }
 
-/** Table operations available in a transaction. */
-export type TableInTransaction<Types extends TableTypes> = TableInQuery<Types> & Table<Types>
+/** Table operations available in a transaction. Reads see the transaction's own writes. */
+export type TableInTransaction<Types extends TableTypes> = TableInQuery<Types> & TableWriter<Types>
 
 /**
  * Defines a table of JSON rows. `schema` validates rows on write, and its output is stored. Reads

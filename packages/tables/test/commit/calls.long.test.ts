@@ -4,12 +4,12 @@ import { ClientError, Code, type EtcdClient, type Txn } from '@coracle/etcd-clie
 import { until } from '@coracle/tooling-test-support'
 import { expect, test, vi } from 'vitest'
 import { deferred } from '../../src/base/waiting.ts'
-import { type Database, queue, table } from '../../src/index.ts'
+import { type OpenDatabase, queue, table } from '../../src/index.ts'
 import { useServer } from '../support/server.ts'
 
 const server = useServer()
 const TABLES = { counts: table<number>(), jobs: queue<string>() }
-type Db = Database<typeof TABLES>
+type Db = OpenDatabase<typeof TABLES>
 
 const LOST = new ClientError({ code: Code.UNAVAILABLE, message: 'lost' }, { outcome: 'unknown' })
 const isWrite = ({ success = [] }: Txn): boolean => success.some((each) => !('get' in each))

@@ -1,13 +1,13 @@
 /** Tests that starvation prevention delays other transactions only for a bounded time. */
 import { expect, test } from 'vitest'
-import { type Database, table } from '../../src/index.ts'
+import { type OpenDatabase, table } from '../../src/index.ts'
 import { range, toCode } from '../support/server.ts'
 import { type Bench, startBench } from '../support/virtual.ts'
 
 const TABLES = { counts: table<number>() }
 
 function increment(
-  db: Database<typeof TABLES>,
+  db: OpenDatabase<typeof TABLES>,
   key: string,
   work?: () => Promise<unknown>,
 ): Promise<void> {

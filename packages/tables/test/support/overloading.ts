@@ -1,6 +1,6 @@
 /** Load generator for overload tests. */
 import {
-  type Database,
+  type OpenDatabase,
   queue,
   type QueueDefinition,
   table,
@@ -19,14 +19,14 @@ export const TABLES: {
   readonly rows: TableDefinition<{ key: number; row: number; input: number; indexes: {} }>
   readonly jobs: QueueDefinition<number>
 } = { rows: table<number, number>(), jobs: queue<number>() }
-/** Database options that limit throughput to five `order` transactions per 45 ms. */
+/** OpenDatabase options that limit throughput to five `order` transactions per 45 ms. */
 export const SMALL = { delayMs: 10, limits: { maxTxnOps: 16 }, timeoutMs: 1_000 }
 export const CAPACITY: number = 5 / 0.045
 
 let keys = 0
 
 export function order(
-  db: Database<typeof TABLES>,
+  db: OpenDatabase<typeof TABLES>,
   options?: TransactionOptions,
   work?: () => Promise<void>,
 ): Promise<void> {
