@@ -1,7 +1,6 @@
 /**
  * Replacing a snapshot needs space for a new manifest. The reserve file holds that space while there is a
- * disposable snapshot, which the node must be able to discard on a full disk. It also names that
- * snapshot, because release 0.10 neither reads nor writes the markers of disposable.ts.
+ * disposable snapshot, which the node must be able to discard on a full disk.
  */
 import { randomBytes } from 'node:crypto'
 import { readFile, writeFile } from 'node:fs/promises'
@@ -12,18 +11,13 @@ import type { SnapshotInfo } from './manifest.ts'
 export const RESERVE_FILE = '.reserve'
 const RESERVE_BYTES = 64 << 10
 
-export async function writeReserve(location: string, snapshot: SnapshotInfo): Promise<void> {
-  const content = randomBytes(RESERVE_BYTES)
-  content.write(formatHeader(snapshot))
-  await writeFile(join(location, RESERVE_FILE), content, { mode: 0o600 })
+export async function writeReserve(location: string): Promise<void> {
+  await writeFile(join(location, RESERVE_FILE), randomBytes(RESERVE_BYTES), { mode: 0o600 })
 }
 
-/** Whether the snapshot is known to be disposable. A crash can leave the reserve of another snapshot. */
+/** Whether the reserve names the snapshot. Release 0.10 marked a disposable snapshot only in this way. */
 export async function hasReserve(location: string, snapshot: SnapshotInfo): Promise<boolean> {
+  const { file, bytes, meta } = snapshot
   const content = await readFile(join(location, RESERVE_FILE), 'latin1').catch(ignoreMissing)
-  return content?.startsWith(formatHeader(snapshot)) ?? false
-}
-
-function formatHeader({ file, bytes, meta }: SnapshotInfo): string {
-  return `${file} ${bytes} ${meta.position.index}\n`
+  return content?.startsWith(`${file} ${bytes} ${meta.position.index}\n`) ?? false
 }

@@ -123,7 +123,7 @@ class SnapshotFiles implements SnapshotMedium<SnapshotInfo> {
       await writer.finish()
       await handle.close()
       if (isDisposable) {
-        await writeReserve(location, snapshot)
+        await writeReserve(location)
         await writeMarker(location, snapshot)
       }
       if (fsync)

@@ -7,6 +7,8 @@ import { filesIn, smallStorage, testDirectory } from './support.ts'
 
 const directory = testDirectory()
 const path = (name: string): string => join(directory.data, name)
+/** Names the first snapshot. */
+const RESERVE_OF_0_10 = '1 10 0\n'.padEnd(64 << 10)
 
 async function writeSnapshot(
   options: { readonly isDisposable: boolean },
@@ -38,9 +40,8 @@ test.each([
 
 test('the reserve of another snapshot does not hide the loss of a required snapshot', async () => {
   await writeSnapshot({ isDisposable: true })
-  const reserve = await readFile(path('.reserve'))
   await writeSnapshot({ isDisposable: false })
-  await writeFile(path('.reserve'), reserve)
+  await writeFile(path('.reserve'), RESERVE_OF_0_10)
   await rm(path('snapshot-2'))
   await expect(restart()).rejects.toMatchObject({ code: 'CORRUPT' })
 })
@@ -48,6 +49,7 @@ test('the reserve of another snapshot does not hide the loss of a required snaps
 test('a restart discards a deleted disposable snapshot of release 0.10, which has no marker', async () => {
   await writeSnapshot({ isDisposable: true })
   for (const name of ['.disposable-1-10-0', 'snapshot-1']) await rm(path(name))
+  await writeFile(path('.reserve'), RESERVE_OF_0_10)
   expect(await restart()).toMatchObject({ snapshot: null })
 })
 
