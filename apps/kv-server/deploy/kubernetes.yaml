@@ -1,5 +1,5 @@
 # Rendered by helm from the chart in this directory, whose files have the SHA-256
-# fc06aa8d8c1e04c8604a8f24b240f93a68aa80731fc18704057c9182027e471c
+# 60f28293326002f6953e3f5f6f1df61cb9159fb4b3e0420eefdc9017b86a2e35
 ---
 # Source: coracle/templates/network-policy.yaml
 apiVersion: networking.k8s.io/v1

@@ -65,19 +65,10 @@ const add: ClientCommand<AddFlags> = {
   },
 }
 
-/**
- * Adds a hint to the error that `--auto-promote` requires Coracle 0.4.
- *
- * Errors with an unknown outcome also get the hint. An older leader rejects the RPC with "not
- * leader", so the forwarding follower waits for a new leader until the request times out.
- */
 function adviseOnPromotion(error: unknown): never {
-  const mayBeUnknown =
-    error instanceof ClientError &&
-    (error.code === Code.UNIMPLEMENTED || error.outcome === 'unknown')
-  if (!mayBeUnknown) throw error
+  if (!(error instanceof ClientError) || error.code !== Code.UNIMPLEMENTED) throw error
   throw new Error(
-    `${describeFailure(error)}\n--auto-promote needs Coracle 0.4 on all members. Otherwise use --learner, and \`member promote\`.`,
+    `${describeFailure(error)}\nThis server does not support --auto-promote, and no member was added. Use --learner, and then \`member promote\`.`,
     { cause: error },
   )
 }

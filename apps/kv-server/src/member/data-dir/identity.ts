@@ -65,7 +65,7 @@ export interface Identity {
   readonly joined?: boolean
   /** Whether the member was removed from the cluster. */
   readonly removed?: boolean | undefined
-  /** Whether {@link recordFence} has set `removed`. */
+  /** Set by {@link recordFence}. `removed` then has no meaning. */
   readonly isFenced?: boolean | undefined
 }
 
@@ -317,11 +317,10 @@ export function recordRemoval(
 
 /**
  * Prevents the member from starting, until the fence is lifted or a new cluster is forced from it.
- * Also sets `removed`, because older releases check only that field.
+ * Clears `removed`, which release 1.0 stored with each fence.
  */
 export function recordFence(dataDir: string, isFenced: boolean): Promise<void> {
-  const value = isFenced || undefined
-  return amendIdentity(dataDir, { removed: value, isFenced: value }, localFiles)
+  return amendIdentity(dataDir, { removed: undefined, isFenced: isFenced || undefined }, localFiles)
 }
 
 /** Call this before advertising new peer URLs, because the member may never see them commit. */

@@ -53,14 +53,8 @@ export const LOG_FLAGS: FlagsFor<LogSettings> = {
   ),
 }
 
-/**
- * Defines a flag for a slow request threshold. An invalid value produces a warning instead of an
- * error. Older releases ignored these flags, so an error could stop a member from starting after an
- * upgrade.
- */
 function threshold(initial: string, help: string): Flag<number> {
-  const flag = duration(initial, help, { least: '1ms' })
-  return { ...flag, substitute: (given) => flag.substitute?.(given) ?? initial }
+  return duration(initial, help, { least: '1ms' })
 }
 
 /** Makes a flag's value case-insensitive, as in etcd. An empty value selects the default. */

@@ -94,6 +94,7 @@ describe('rejects an invalid command line with a one-line error', () => {
     [['--quota-backend-bytes', '99999999999999999999'], 'whole number'],
     [['--log-level', 'loud'], 'must be debug, info, warn, error, panic or fatal'],
     [['--initial-cluster-state', 'old'], 'must be new or existing'],
+    [['--warning-apply-duration', 'slow'], '--warning-apply-duration'],
     [['--peer-transport', 'pigeon'], 'must be tcp or grpc'],
   ])('rejects the arguments %j', (args, message) => {
     const refusal = errorMessageOf(() => parse(args))
