@@ -48,10 +48,10 @@ export interface Authorizer {
    */
   findCaller(call: Cancellable): Caller | null
   /**
-   * Authenticates the call again after users or roles have changed. Returns true if this produced a
-   * newer auth revision, in which case the request can be retried.
+   * Authenticates the call again after users or roles have changed. Resolves with true if this produced
+   * a newer auth revision, in which case the request can be retried. Rejects if the token was revoked.
    */
-  reauthenticate(call: Cancellable): boolean
+  reauthenticate(call: Cancellable): Promise<boolean>
 }
 
 interface AuthorizerContext {
@@ -93,13 +93,11 @@ class CallAuthorizer implements Authorizer {
     return this.#callers.get(call) ?? null
   }
 
-  reauthenticate(call: Cancellable): boolean {
+  async reauthenticate(call: Cancellable): Promise<boolean> {
     const found = this.#callers.get(call)
     if (found === undefined) return false
-    const identity = this.#authenticate(found.call)
-    return identity !== null && !(identity instanceof Promise)
-      ? identity.revision > found.identity.revision
-      : false
+    const identity = await this.#authenticate(found.call)
+    return identity !== null && identity.revision > found.identity.revision
   }
 
   run<Answer>(

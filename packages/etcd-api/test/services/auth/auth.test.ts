@@ -279,6 +279,17 @@ describe('authorization', () => {
     expect(stateMachine.keyCount).toBe(0)
   })
 
+  test('a pending write reports an invalid token if the token is revoked before it is applied', async () => {
+    const { node, stateMachine } = await start()
+    const token = await tokenOf(server.client, 'ann')
+    node.hold()
+    const waiting = outcomeOf(put(token))
+    await node.holding(1)
+    change(stateMachine, { type: 'user-change-password', user: 'ann', passwordHash: 'new' })
+    node.release()
+    expect(await waiting).toEqual(BAD_TOKEN)
+  })
+
   test('allows a write after an unrelated user change', async () => {
     const { tokens, node, stateMachine } = await start()
     node.hold()
