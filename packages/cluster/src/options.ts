@@ -3,7 +3,7 @@ import {
   type Environment,
   type NodeOptions,
   resolveOptions,
-  type StartOptions,
+  type StartNodeOptions,
   type Storage,
   systemEnvironment,
 } from '@coracle/raft-core'
@@ -30,7 +30,7 @@ export interface ClusterOptions
     SocketOptions,
     Partial<NodeOptions>,
     Pick<
-      StartOptions<unknown>,
+      StartNodeOptions<unknown>,
       'environment' | 'trace' | 'checkInvariants' | 'handOver' | 'clearRejection' | 'signal'
     > {
   /**
@@ -121,7 +121,7 @@ export interface ClusterOptions
 export type StorageWrite = Parameters<NonNullable<MemberOptions<unknown>['onWrite']>>[0]
 
 export interface MemberOptions<Result>
-  extends ClusterOptions, Pick<StartOptions<Result>, 'stateMachine' | 'copyCommands'> {
+  extends ClusterOptions, Pick<StartNodeOptions<Result>, 'stateMachine' | 'copyCommands'> {
   /**
    * Wraps the network, so that other packages can send their own requests over the authenticated
    * peer port.

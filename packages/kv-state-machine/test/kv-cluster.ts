@@ -7,7 +7,7 @@ import {
   type KvStateMachine,
   kvStateMachine,
   type RunningKvStore,
-  type KvStoreOptions,
+  type StartKvStoreOptions,
   startKvStore,
 } from '../src/index.ts'
 
@@ -29,7 +29,7 @@ interface Cluster extends Member {
  * follower's store.
  */
 export async function startCluster(
-  options: Partial<KvStoreOptions> = {},
+  options: Partial<StartKvStoreOptions> = {},
   create: () => KvStateMachine = kvStateMachine,
 ): Promise<Cluster> {
   const { environment } = virtualWorld()

@@ -7,12 +7,12 @@ import {
   durableKvStateMachine,
   encodeCommand,
   kvStateMachine,
-  type KvStoreOptions,
+  type StartKvStoreOptions,
   startKvStore,
 } from '../src/index.ts'
 
 /** Starts a single member on `disk`. `stop` closes the store and its storage. */
-async function start(disk = memoryDisk(), options: Partial<KvStoreOptions> = {}) {
+async function start(disk = memoryDisk(), options: Partial<StartKvStoreOptions> = {}) {
   const { environment } = virtualWorld()
   const storage = disk.open()
   const kv = await startKvStore({

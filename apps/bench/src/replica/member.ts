@@ -11,7 +11,7 @@ import {
   bootstrapMembership,
   type RaftNode,
   startNode,
-  type StartOptions,
+  type StartNodeOptions,
   type StateMachine,
   type Storage,
 } from '@coracle/raft-core'
@@ -100,7 +100,7 @@ async function withAdapters(stateMachine: StateMachine<number>): Promise<RaftNod
 
 /** Creates the adapters that `kind` names, e.g. `level+tcp`. */
 function createAdapters(): Pick<
-  StartOptions<unknown>,
+  StartNodeOptions<unknown>,
   'id' | 'membership' | 'storage' | 'transport'
 > {
   const [host = '', port] = address.split(':')

@@ -1,5 +1,5 @@
 import type { Platform } from '@coracle/backup'
-import type { LogEvent, RunningMember } from '@coracle/cluster'
+import type { LogEvent, Member } from '@coracle/cluster'
 import { type EmbeddedBackupOptions, startEmbedded } from '@coracle/embedded'
 import type { EtcdClient } from '@coracle/etcd-client'
 import { type KvResult, kvStateMachine } from '@coracle/kv-state-machine'
@@ -14,7 +14,7 @@ import { ELECTION_MS, TICK_MS, type World } from './world.ts'
 
 interface Running {
   readonly node: RaftNode<KvResult>
-  readonly member: Pick<RunningMember<KvResult>, 'health'>
+  readonly member: Pick<Member<KvResult>, 'health'>
   readonly client: EtcdClient
   readonly shutDown: () => void
 }

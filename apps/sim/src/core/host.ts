@@ -2,7 +2,7 @@ import {
   durableKvStateMachine,
   type KvStateMachine,
   kvStateMachine,
-  type KvStoreOptions,
+  type StartKvStoreOptions,
   type RunningKvStore,
   startKvStore,
 } from '@coracle/kv-state-machine'
@@ -17,7 +17,10 @@ import type { World } from '../operator/world.ts'
 const ELECTION_TICKS = 10
 
 export type Configuration = Partial<
-  Pick<KvStoreOptions, 'membership' | 'contacts' | 'address' | 'stateMachine' | 'autoCompaction'>
+  Pick<
+    StartKvStoreOptions,
+    'membership' | 'contacts' | 'address' | 'stateMachine' | 'autoCompaction'
+  >
 > & {
   /** Whether the storage records its owner. Default: true. */
   readonly storesOwner?: boolean

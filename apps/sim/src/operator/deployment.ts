@@ -1,4 +1,4 @@
-import type { ClusterOptions, RunningMember } from '@coracle/cluster'
+import type { ClusterOptions, Member } from '@coracle/cluster'
 import { type Membership, RaftError } from '@coracle/raft-core'
 import { Invariants } from '../harness/invariants.ts'
 import { succeeds } from '../harness/requests.ts'
@@ -162,7 +162,7 @@ export class Deployment {
     const { world } = this
     const sinceMs = world.clock.now
     const sequence: { value?: number } = {}
-    let attempt: RunningMember<number> | null = null
+    let attempt: Member<number> | null = null
     await world.eventually('a request succeeded', () => {
       if (sequence.value !== undefined) return true
       if (mustSucceed && world.clock.now - sinceMs > CALL_TIMEOUTS * ELECTION_MS + TICK_MS)
@@ -217,7 +217,7 @@ export class Deployment {
       )
   }
 
-  #checkCluster({ address }: Host, member: RunningMember<number>): void {
+  #checkCluster({ address }: Host, member: Member<number>): void {
     const { clusterId } = member.health()
     this.clusterId ??= clusterId
     if (clusterId !== null && clusterId !== this.clusterId)

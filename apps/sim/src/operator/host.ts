@@ -1,9 +1,4 @@
-import {
-  type ClusterOptions,
-  recoverMember,
-  type RunningMember,
-  startMember,
-} from '@coracle/cluster'
+import { type ClusterOptions, recoverMember, type Member, startMember } from '@coracle/cluster'
 import { rejectionOf } from '@coracle/raft-core/internal'
 import { DatabaseMachine } from '../harness/database-machine.ts'
 import { SimulatedHost } from '../harness/host.ts'
@@ -13,7 +8,7 @@ import { encodeWrite, SequenceMachine } from '../harness/sequence-machine.ts'
 import { ELECTION_MS, TICK_MS, type World } from './world.ts'
 
 /** A host that runs a `@coracle/cluster` member. */
-export class Host extends SimulatedHost<RunningMember<number>, World> {
+export class Host extends SimulatedHost<Member<number>, World> {
   zone: string | undefined
   /** The error code that the member's process exited with, or null if it did not fail. */
   errorCode: string | null = null
@@ -33,7 +28,7 @@ export class Host extends SimulatedHost<RunningMember<number>, World> {
   #options: ClusterOptions = {}
 
   /** The running member, or null while it is starting, closing or stopped. */
-  get member(): RunningMember<number> | null {
+  get member(): Member<number> | null {
     return this.running
   }
 
@@ -55,7 +50,7 @@ export class Host extends SimulatedHost<RunningMember<number>, World> {
     return peers.some(({ address }) => address === mayBootstrapWithout) ? found : null
   }
 
-  start(options: ClusterOptions, onServing?: (member: RunningMember<number>) => void): void {
+  start(options: ClusterOptions, onServing?: (member: Member<number>) => void): void {
     const { world, address } = this
     this.#options = options
     this.errorCode = null

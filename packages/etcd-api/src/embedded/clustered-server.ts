@@ -10,7 +10,7 @@ import {
   type Environment,
   RaftError,
   type RaftNode,
-  type StartOptions,
+  type StartNodeOptions,
   systemEnvironment,
 } from '@coracle/raft-core'
 import { sleep } from '@coracle/raft-core/internal'
@@ -53,7 +53,7 @@ export interface ClusteredServerOptions<Started extends StartedMember>
    * in `(parts) => startMember({ ...parts, address, … })`.
    */
   readonly cluster: (
-    parts: Pick<StartOptions<KvResult>, 'stateMachine' | 'trace' | 'copyCommands'>,
+    parts: Pick<StartNodeOptions<KvResult>, 'stateMachine' | 'trace' | 'copyCommands'>,
   ) => Promise<Started>
   /**
    * Components supplied by `@coracle/embedded`, which disposes the state machine after the server.

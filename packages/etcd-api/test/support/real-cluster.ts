@@ -7,7 +7,7 @@ import {
   bootstrapMembership,
   type Membership,
   type RaftNode,
-  type StartOptions,
+  type StartNodeOptions,
   startNode,
 } from '@coracle/raft-core'
 import { memoryDisk } from '@coracle/storage-memory'
@@ -39,7 +39,7 @@ export interface RealCluster extends AsyncDisposable {
 
 /** The ids of the initial members, and options for their Raft nodes. */
 export interface InitialCluster extends Pick<
-  StartOptions<KvResult>,
+  StartNodeOptions<KvResult>,
   'snapshotEntries' | 'keepEntries' | 'electionTicks' | 'trustsEmptyStorage'
 > {
   readonly ids?: readonly string[]

@@ -6,7 +6,7 @@ import type { Transport } from '../contracts/transport.ts'
 import { type Environment, systemEnvironment } from '../environment.ts'
 import { RaftError } from '../errors.ts'
 import { idFrom, peersFrom } from '../node/arguments.ts'
-import type { StartOptions } from '../node/node.ts'
+import type { StartNodeOptions } from '../node/node.ts'
 import { SharedBudget, type SharedBudgets } from '../node/proposals/shared-budget.ts'
 import type { NodeOptions } from '../options.ts'
 import { resolveNumbers } from '../transport/options.ts'
@@ -59,7 +59,7 @@ export interface SharedTransport extends AsyncDisposable, Closable {
    * `maxQueuedBytes`, and lower the limits that apply to each node.
    */
   readonly nodeOptions: Partial<NodeOptions> &
-    Pick<StartOptions<unknown>, 'id' | 'environment' | 'handOver'>
+    Pick<StartNodeOptions<unknown>, 'id' | 'environment' | 'handOver'>
   /**
    * Creates the transport for one run of a group. Close it when the node has stopped. Throws a RangeError
    * unless the name has 1 to 255 bytes of UTF-8.

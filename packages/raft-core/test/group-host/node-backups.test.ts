@@ -1,6 +1,6 @@
 import { LONG } from '@coracle/tooling-vitest/long'
 import { expect, test } from 'vitest'
-import { restoreNode, type RunningNode, startNode } from '../../src/index.ts'
+import { restoreNode, startNode } from '../../src/index.ts'
 import { Network, pass, virtualTime } from '../shared-transport/network.ts'
 import { bytesOf } from '../support/backups.ts'
 import { Disk } from '../support/disk.ts'
@@ -28,7 +28,7 @@ test("a group's backup restores as a single node, and the reverse", async () => 
 /** Starts a group with one write, which is unloaded after five idle seconds. */
 async function startUnloadingRoom() {
   const host = (await Hosts.start('a', { unloadAfterMs: 5_000 })).at('a')
-  const node = (await host.create('room', ['a'])).node as RunningNode<string>
+  const node = (await host.create('room', ['a'])).node
   await node.propose(text('first'))
   return { host, node }
 }

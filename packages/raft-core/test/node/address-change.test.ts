@@ -1,5 +1,5 @@
 import { describe, expect, test } from 'vitest'
-import type { StartOptions } from '../../src/node/node.ts'
+import type { StartNodeOptions } from '../../src/node/node.ts'
 import { bootstrapMembership } from '../../src/types.ts'
 import { text, timeoutNow } from '../support/messages.ts'
 import { watchOutcome, World } from '../support/world.ts'
@@ -89,7 +89,7 @@ describe('several members that restart at other addresses', () => {
   async function restartAll(
     world: World,
     moved: readonly string[],
-    options: (address: string) => Partial<StartOptions<string>>,
+    options: (address: string) => Partial<StartNodeOptions<string>>,
   ): Promise<void> {
     const peers = peersOf(moved)
     reachAt(world, Object.fromEntries(peers.map(({ id, address }) => [id, address])))

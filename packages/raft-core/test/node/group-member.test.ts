@@ -8,7 +8,7 @@ import type {
   TransferSlot,
 } from '../../src/contracts/group-context.ts'
 import { RaftError } from '../../src/errors.ts'
-import type { RaftNode, StartOptions } from '../../src/node/node.ts'
+import type { RaftNode, StartNodeOptions } from '../../src/node/node.ts'
 import { SharedBudget } from '../../src/node/proposals/shared-budget.ts'
 import { heartbeat, text, voters } from '../support/messages.ts'
 import { SyncedListMachine } from '../support/synced-machine.ts'
@@ -64,7 +64,7 @@ class Group extends World {
   }
 }
 
-async function startGroup(options: Partial<StartOptions<string>> = {}, Machine = ListMachine) {
+async function startGroup(options: Partial<StartNodeOptions<string>> = {}, Machine = ListMachine) {
   const group = new Group()
   for (const id of ids)
     await group.start(id, { membership: voters(...ids), stateMachine: new Machine(), ...options })

@@ -7,9 +7,9 @@ import {
   type SharedTransport,
   type SharedTransportOptions,
   sharedTransport,
-  type StartedNode,
+  type RunningNode,
   startNode,
-  type StartOptions,
+  type StartNodeOptions,
   type StateMachine,
   type StoppedGroup,
   type Transport,
@@ -24,10 +24,10 @@ interface Process {
   readonly shared: SharedTransport
   readonly stopped: StoppedGroup[]
   readonly warnings: string[]
-  readonly start: (group: string, own?: Options) => Promise<StartedNode<number>>
+  readonly start: (group: string, own?: Options) => Promise<RunningNode<number>>
   readonly stop: (group: string) => Promise<void>
   readonly close: () => Promise<void>
-  readonly node: (group: string) => StartedNode<number>
+  readonly node: (group: string) => RunningNode<number>
 }
 
 interface Cluster extends Readonly<Record<'a' | 'b' | 'c', Process>> {
@@ -39,7 +39,7 @@ interface Cluster extends Readonly<Record<'a' | 'b' | 'c', Process>> {
   readonly startGroup: (group: string, own?: (id: string) => Options) => Promise<void>
 }
 
-type Options = Partial<StartOptions<number>>
+type Options = Partial<StartNodeOptions<number>>
 
 export const IDS: readonly string[] = ['a', 'b', 'c']
 export const COMMAND: Uint8Array = Uint8Array.of(1)
@@ -106,7 +106,7 @@ export function createCluster(
   function startProcess(id: string): Process {
     const stopped: StoppedGroup[] = []
     const warnings: string[] = []
-    const nodes = new Map<string, StartedNode<number>>()
+    const nodes = new Map<string, RunningNode<number>>()
     const closers = new Map<string, () => Promise<void>>()
     const shared = sharedTransport(wrap(network.transport(id)), {
       id,

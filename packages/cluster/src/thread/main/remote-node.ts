@@ -4,7 +4,7 @@ import type {
   MembershipChangeOptions,
   NodeStatus,
   ProposeOptions,
-  StartedNode,
+  RunningNode,
   Term,
 } from '@coracle/raft-core'
 import {
@@ -35,7 +35,9 @@ interface Parts<Result> {
 }
 
 /** Creates a main-thread proxy for the Raft node that runs in the worker thread. */
-export function remoteNode<Result>(parts: Parts<Result>): StartedNode<Result> {
+export function remoteNode<Result>(
+  parts: Parts<Result>,
+): Omit<RunningNode<Result>, 'backup' | 'metrics'> {
   const { worker, requests, approvals, stalls, machine } = parts
   let isStopped = false
   const status = (): NodeStatus => {

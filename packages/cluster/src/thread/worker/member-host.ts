@@ -1,7 +1,7 @@
 import {
   assert,
   type RaftNode,
-  type StartedNode,
+  type RunningNode,
   systemEnvironment,
   type Waiting,
 } from '@coracle/raft-core'
@@ -92,7 +92,7 @@ export class MemberHost {
     }
   }
 
-  #serveNode(node: StartedNode, context: MemberContext): void {
+  #serveNode(node: RunningNode, context: MemberContext): void {
     const main = this.#main
     const { lifetime } = context
     const gate = (this.#gate = new ProposalGate(node, main, context))

@@ -1,6 +1,6 @@
 /** Gives a group exactly the requested voters, in one membership change. */
 import { RaftError } from '../../errors.ts'
-import type { StartedNode } from '../../node/node.ts'
+import type { RunningNode } from '../../node/node.ts'
 import type { MembershipChange, NodeId, Peer } from '../../types.ts'
 import { sleep } from '../../waiting.ts'
 import type { HostContext } from '../context.ts'
@@ -21,7 +21,7 @@ interface Steps<Group extends HostedGroup> {
 
 /** Runs on the leader. The new replicas catch up as learners first. */
 export async function setMembers<Group extends HostedGroup>(
-  node: StartedNode,
+  node: RunningNode,
   processes: readonly NodeId[],
   steps: Steps<Group>,
 ): Promise<void> {
@@ -55,7 +55,7 @@ function retry(error: unknown): never {
 
 /** Waits until the learners among `wanted` have caught up, and have the entries that the leader has now. */
 async function awaitCatchUp<Group extends HostedGroup>(
-  node: StartedNode,
+  node: RunningNode,
   wanted: readonly NodeId[],
   { checkWanted, context: { shared, signal } }: Steps<Group>,
 ): Promise<void> {
