@@ -13,7 +13,6 @@ import {
   status,
 } from '@grpc/grpc-js'
 
-/** Differs from the schemes of earlier releases, which may be loaded in the same process. */
 const SCHEME = 'coracle-peer'
 const TARGET_OPTION = 'coracle.target'
 

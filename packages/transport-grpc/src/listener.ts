@@ -7,6 +7,7 @@ import {
   formatPlace,
   type InboundObservers,
   listenError,
+  handshakeError,
 } from '@coracle/raft-core/transport'
 import {
   type handleBidiStreamingCall,
@@ -90,9 +91,10 @@ export class Listener {
     for (const shared of this.#shared) shared.close()
   }
 
-  /** Traces a rejected connection. */
+  /** Reports a peer that has sent invalid data, for example because its release is too old. */
   report(remote: string, why: string): void {
     this.#options.trace({ type: 'connection-refused', remote, why })
+    this.#options.warnings?.rejectedCaller(remote, handshakeError(why))
   }
 
   #accept(
@@ -102,7 +104,7 @@ export class Listener {
     const { cluster, id } = this.#options
     const remote = call.getPeer()
     const reject = ({ message }: Error): void => {
-      this.report(remote, message)
+      this.#options.trace({ type: 'connection-refused', remote, why: message })
       call.emit('error', { code: status.FAILED_PRECONDITION, details: message })
     }
     const peer = readHello(call.metadata, cluster, id, this.#options.incarnation)
