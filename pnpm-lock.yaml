@@ -15,6 +15,9 @@ catalogs:
     '@changesets/cli':
       specifier: ^2.29.0
       version: 2.31.1
+    '@exodus/bytes':
+      specifier: ^1.16.0
+      version: 1.16.0
     '@fastify/cookie':
       specifier: ~11.0.2
       version: 11.0.2
@@ -247,6 +250,9 @@ importers:
       '@aws-sdk/client-s3':
         specifier: 3.1194.0
         version: 3.1194.0
+      '@exodus/bytes':
+        specifier: ^1.16.0
+        version: 1.16.0
       '@grpc/grpc-js':
         specifier: ~1.14.7
         version: 1.14.7
@@ -743,6 +749,9 @@ importers:
       '@coracle/transport-tcp':
         specifier: workspace:*
         version: link:../../packages/transport-tcp
+      '@exodus/bytes':
+        specifier: 'catalog:'
+        version: 1.16.0
       '@grpc/grpc-js':
         specifier: 'catalog:'
         version: 1.14.7
@@ -925,6 +934,9 @@ importers:
       '@coracle/storage-file':
         specifier: workspace:~
         version: link:../storage-file
+      '@exodus/bytes':
+        specifier: 'catalog:'
+        version: 1.16.0
       p-map:
         specifier: 'catalog:'
         version: 7.1.2
@@ -956,6 +968,9 @@ importers:
       '@coracle/transport-tcp':
         specifier: workspace:~
         version: link:../transport-tcp
+      '@exodus/bytes':
+        specifier: 'catalog:'
+        version: 1.16.0
       '@peculiar/asn1-schema':
         specifier: 'catalog:'
         version: 3.1.1(asn1js@4.1.0)
@@ -1910,6 +1925,15 @@ packages:
     engines: {node: '>=18'}
     cpu: [x64]
     os: [win32]
+
+  '@exodus/bytes@1.16.0':
+    resolution: {integrity: sha512-IcpW84uEn3N7ETtNZMlxKhfl6Pec8rUNGOTBtWbK1FKhJxIFAptZyVrvVRVBimAJxJCgc3PxepxkdWWG4DVzfA==}
+    engines: {node: ^20.19.0 || ^22.12.0 || >=24.0.0}
+    peerDependencies:
+      '@noble/hashes': ^1.8.0 || ^2.0.0
+    peerDependenciesMeta:
+      '@noble/hashes':
+        optional: true
 
   '@fastify/ajv-compiler@4.0.9':
     resolution: {integrity: sha512-r7l+tGli5qCwRda9RUxpm97PweKFAQQtSNjqSPaArN6Jhz0iEm1K1Gd+e07WeccEqZtR3UpYS3sQ4kA4U0UBrQ==}
@@ -5787,6 +5811,8 @@ snapshots:
 
   '@esbuild/win32-x64@0.28.2':
     optional: true
+
+  '@exodus/bytes@1.16.0': {}
 
   '@fastify/ajv-compiler@4.0.9':
     dependencies:

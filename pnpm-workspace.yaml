@@ -13,6 +13,7 @@ catalog:
   '@aws-sdk/client-s3': 3.1194.0
   # The next major version needs Node 22.
   '@changesets/cli': ^2.29.0
+  '@exodus/bytes': ^1.16.0
   # Later versions depend on a `cookie` release that needs Node 22.
   '@fastify/cookie': ~11.0.2
   '@fastify/session': ^11.2.2

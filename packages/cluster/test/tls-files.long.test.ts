@@ -8,6 +8,7 @@ import { tcpTransport } from '@coracle/transport-tcp'
 import { expect, onTestFinished, test, vi } from 'vitest'
 import { fileWatcher } from '../src/file-watcher.ts'
 import type { ClusterOptions, TlsFiles } from '../src/index.ts'
+import { openTlsFiles } from '../src/network/tls-files.ts'
 import { startInRealTime } from './support.ts'
 
 const [OLD, NEW] = [issue('old'), issue('new')]
@@ -55,6 +56,27 @@ test.each([
     expect(events).toContain('tls-reloaded')
   },
 )
+
+test.each<[string, (pem: string) => Buffer]>([
+  ['UTF-8 with a byte order mark', (pem) => Buffer.from(`\uFEFF${pem}`)],
+  ['UTF-16LE', (pem) => Buffer.from(`\uFEFF${pem}`, 'utf16le')],
+  ['UTF-16BE', (pem) => Buffer.from(`\uFEFF${pem}`, 'utf16le').swap16()],
+])('loads files in %s', async (_, save) => {
+  const files = createFiles()
+  for (const name of ['cert', 'key', 'ca'] as const) writeFileSync(files[name], save(OLD[name]))
+  const { initial } = await openTlsFiles(files, {}, () => {})
+  expect(initial).toEqual({ cert: OLD.cert, key: OLD.key, ca: OLD.ca })
+})
+
+test('rejects an invalid byte in a certificate, but not in a comment', async () => {
+  const files = createFiles()
+  const open = (ca: string) => {
+    writeFileSync(files.ca, ca, 'latin1')
+    return openTlsFiles(files, {}, () => {})
+  }
+  expect((await open(`# Zürich\n${OLD.ca}`)).initial?.ca).toContain(OLD.ca)
+  await expect(open(OLD.ca.replace('\nM', '\nü'))).rejects.toThrow('cannot load tlsFiles.ca')
+})
 
 test('a member keeps its current certificates if the new files are invalid', async () => {
   const [first = '', second = ''] = await freeAddresses(2)

@@ -1,8 +1,7 @@
 /** `coracle user`. */
 import { Option } from 'commander'
 import { UsageError } from '../base/arguments/usage.ts'
-import { promptPassword } from '../base/terminal/password.ts'
-import { readLine } from '../base/terminal/read-line.ts'
+import { promptPassword, readPasswordLine } from '../base/terminal/password.ts'
 import type { ClientCommand, CommandGroup } from './client-command.ts'
 import { toggle } from './flags.ts'
 import { parseName } from './operands.ts'
@@ -143,7 +142,7 @@ export const user: CommandGroup = {
 
 async function readNewPassword(name: string, { interactive = true }: Flags): Promise<string> {
   if (!interactive) {
-    const password = (await readLine())?.toString().trim() ?? ''
+    const password = (await readPasswordLine())?.trim() ?? ''
     // Reject whitespace, because etcdctl would silently truncate the password to its first word.
     if (/\s/.test(password))
       throw new UsageError('with --interactive=false, a password cannot contain spaces')

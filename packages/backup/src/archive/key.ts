@@ -3,6 +3,7 @@ import { isUtf8 } from 'node:buffer'
 import { createSecretKey, type KeyObject } from 'node:crypto'
 import { createReadStream } from 'node:fs'
 import { buffer } from 'node:stream/consumers'
+import { legacyHookDecode } from '@exodus/bytes/encoding-lite.js'
 import { describe } from '../base/error.ts'
 
 const KEY_BYTES = 32
@@ -23,7 +24,7 @@ export async function readKey(
   const key = parseKey(content)
   if (key !== null) return createSecretKey(key)
   throw new RangeError(
-    `${path} is not a key: expected ${KEY_BYTES} random bytes (raw, hex or base64). Generate one with \`openssl rand -hex ${KEY_BYTES}\``,
+    `${path} is not a key: expected ${KEY_BYTES} random bytes (raw, or hex or base64 in UTF-8). Generate one with \`openssl rand -hex ${KEY_BYTES}\``,
   )
 }
 
@@ -32,12 +33,7 @@ function readKeyFile(path: string): Promise<Buffer> {
 }
 
 function parseKey(content: Buffer): Buffer | null {
-  // Strip byte order marks, line endings and UTF-16 zero bytes added by editors and shells.
-  const text = content
-    .toString('latin1')
-    .replace(/^(?:\xef\xbb\xbf|\xff\xfe|\xfe\xff)/, '')
-    .replaceAll('\0', '')
-    .replaceAll(/[\t\n\r ]/g, '')
+  const text = legacyHookDecode(content).replaceAll(/\s/g, '')
   if (/^[\da-f]{64}$/i.test(text)) return Buffer.from(text, 'hex')
   if (/^[\w+/-]{43}=?$/.test(text)) return Buffer.from(text, 'base64')
   // Accept a raw key only if it is binary. A 32-byte text file probably contains a password, and

@@ -5,6 +5,7 @@ import { resolve } from 'node:path'
 import { checkObject, checkString, warnUnknownOptions } from '@coracle/raft-core/checks'
 import type { TlsMaterial } from '@coracle/transport-tcp'
 import type { Log } from '@coracle/raft-core/log'
+import { legacyHookDecode } from '@exodus/bytes/encoding-lite.js'
 import { fileWatcher } from '../file-watcher.ts'
 
 /** Paths of the PEM files for mutual TLS. */
@@ -65,7 +66,8 @@ export async function openTlsFiles(
 async function read(paths: TlsFiles, base: TlsMaterial): Promise<TlsMaterial> {
   const load = async (name: keyof TlsFiles, check: (pem: string) => unknown): Promise<string> => {
     try {
-      const pem = await readFile(paths[name], 'utf8')
+      // Invalid bytes make a PEM block invalid, and are harmless in the comments around it.
+      const pem = legacyHookDecode(await readFile(paths[name]))
       check(pem)
       return pem
     } catch (cause) {

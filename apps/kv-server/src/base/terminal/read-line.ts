@@ -1,5 +1,7 @@
 /** Shared line reader, so that all commands decode stdin consistently. */
-import { detectEncoding, type Encoding } from '../text/text-file.ts'
+import { getBOMEncoding } from '@exodus/bytes/encoding-lite.js'
+
+type Encoding = NonNullable<ReturnType<typeof getBOMEncoding>>
 
 const LINE_FEED: Readonly<Record<Encoding, Buffer>> = {
   'utf-8': Buffer.of(0x0a),
@@ -7,10 +9,7 @@ const LINE_FEED: Readonly<Record<Encoding, Buffer>> = {
   'utf-16be': Buffer.of(0, 0x0a),
 }
 
-/**
- * The detected encoding of each input stream. It is cached because detection works only at the
- * start of a stream.
- */
+/** The encoding of each input stream. Only its first line has the byte order mark. */
 const encodings = new WeakMap<object, Encoding>()
 
 /**
@@ -27,7 +26,7 @@ export async function readLine(): Promise<Buffer | null> {
   let encoding = encodings.get(stdin)
   for await (const chunk of stdin.iterator({ destroyOnReturn: false }) as AsyncIterable<Buffer>) {
     chunks.push(chunk)
-    encodings.set(stdin, (encoding ??= detectEncoding(chunk)))
+    encodings.set(stdin, (encoding ??= getBOMEncoding(chunk) ?? 'utf-8'))
     // Concatenate the chunks only after a line feed arrives, to avoid quadratic copying. Search the
     // last two chunks, because a UTF-16 line feed may be split between them.
     if (!chunks.slice(-2).some((each) => each.includes('\n'))) continue
@@ -51,6 +50,7 @@ function findUnit(bytes: Buffer, unit: Buffer): number {
 }
 
 function decodeLine(bytes: Buffer, encoding: Encoding): Buffer {
-  const utf8 = encoding === 'utf-8' ? bytes : Buffer.from(new TextDecoder(encoding).decode(bytes))
+  const decoder = new TextDecoder(encoding, { fatal: true })
+  const utf8 = encoding === 'utf-8' ? bytes : Buffer.from(decoder.decode(bytes))
   return Buffer.from(utf8.toString('latin1').replaceAll(/^\u00EF\u00BB\u00BF|\r$/g, ''), 'latin1')
 }

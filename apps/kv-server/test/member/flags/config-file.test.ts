@@ -207,13 +207,16 @@ listen-client-urls: https://127.0.0.1:2379
     ['UTF-8 with a byte order mark', `\uFEFF${TEXT}`],
     ['UTF-16LE', Buffer.concat([Uint8Array.of(0xff, 0xfe), utf16])],
     ['UTF-16BE', Buffer.concat([Buffer.of(0xff, 0xfe), utf16]).swap16()],
-    ['UTF-16LE without a byte order mark', utf16],
     ['CRLF', TEXT.replaceAll('\n', '\r\n')],
     ['CR', TEXT.replaceAll('\n', '\r')],
   ])('supports common encodings and line endings: %s', (_, saved) => {
     const { config, warnings } = read(saved)
     expect(config).toMatchObject({ name: 'größer', heartbeatMs: 50 })
     expect(warnings).toEqual([])
+  })
+
+  test('rejects UTF-16 without a byte order mark', () => {
+    expect(() => read(Buffer.from('name: a\n', 'utf16le'))).toThrow('save the file as UTF-8')
   })
 
   test('includes the line number in encoding errors', () => {
