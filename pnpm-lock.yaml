@@ -201,6 +201,9 @@ catalogs:
     tar:
       specifier: ^7.5.24
       version: 7.5.24
+    tinyqueue:
+      specifier: ^3.0.0
+      version: 3.0.0
     tsup:
       specifier: ^8.5.1
       version: 8.5.1
@@ -307,6 +310,9 @@ importers:
       protobufjs:
         specifier: ^8.8.1
         version: 8.8.1
+      tinyqueue:
+        specifier: ^3.0.0
+        version: 3.0.0
       uplot:
         specifier: ^1.6.32
         version: 1.6.32
@@ -1179,6 +1185,9 @@ importers:
       '@coracle/raft-core':
         specifier: workspace:~
         version: link:../raft-core
+      tinyqueue:
+        specifier: 'catalog:'
+        version: 3.0.0
     devDependencies:
       '@coracle/storage-memory':
         specifier: workspace:*
@@ -1249,6 +1258,9 @@ importers:
       '@coracle/raft-core':
         specifier: workspace:~
         version: link:../raft-core
+      tinyqueue:
+        specifier: 'catalog:'
+        version: 3.0.0
     devDependencies:
       '@coracle/storage-memory':
         specifier: workspace:*
@@ -5066,6 +5078,9 @@ packages:
     resolution: {integrity: sha512-jBrmx4lYmaC9k/mgPbylxs7kBUxHtD8256up+HjLaDFfXScKJQyil+SWXSvhAtT7XHo+yTVlpB81PGmHP8oLSQ==}
     engines: {node: ^20.0.0 || >=22.0.0}
 
+  tinyqueue@3.0.0:
+    resolution: {integrity: sha512-gRa9gwYU3ECmQYv3lslts5hxuIa90veaEcxDYuu3QGOIAEM2mOZkVHp48ANJuu1CURtRdHKUBY5Lm1tHV+sD4g==}
+
   tinyrainbow@3.2.0:
     resolution: {integrity: sha512-LgO3D9yZJjApUiuUfl9iFAwrtaX4+lok3wJIqttGoKCHlWUqHqbQpnxCf82L8FjgKsh4iGo78hqJwgL8F6To2A==}
     engines: {node: '>=14.0.0'}
@@ -8597,6 +8612,8 @@ snapshots:
       picomatch: 4.0.7
 
   tinypool@2.2.0: {}
+
+  tinyqueue@3.0.0: {}
 
   tinyrainbow@3.2.0: {}
 

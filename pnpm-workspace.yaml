@@ -84,6 +84,7 @@ catalog:
   protobufjs-cli: ^2.7.1
   publint: ^0.3.25
   tar: ^7.5.24
+  tinyqueue: ^3.0.0
   # The next major version needs Node 22.
   tsup: ^8.5.1
   tsx: ^4.23.18

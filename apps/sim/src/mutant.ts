@@ -94,8 +94,8 @@ export async function buildMutant(mutation: Mutation | null): Promise<Mutant> {
       // Resolve third-party dependencies from the original checkout, because the temporary copy
       // contains only workspace packages.
       nodePaths: [
-        ...['backup', 'cluster', 'replica', 'etcd-api', 'etcd-protocol', 'coordination'].map(
-          (name) => join(root, 'packages', name, 'node_modules'),
+        ...(await readdir(join(root, 'packages'))).map((name) =>
+          join(root, 'packages', name, 'node_modules'),
         ),
         join(root, 'apps/kv-server/node_modules'),
       ],

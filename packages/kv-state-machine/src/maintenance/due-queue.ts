@@ -1,4 +1,5 @@
 /** A priority queue of ids ordered by due time, with support for updates and removal. */
+import TinyQueue from 'tinyqueue'
 import { LeaseMap } from '../engine/index/lease-map.ts'
 
 export interface DueQueue {
@@ -24,7 +25,7 @@ interface Item {
  * A binary min-heap with lazy deletion. It is rebuilt when stale entries outnumber live entries.
  */
 class Heap implements DueQueue {
-  #items: Item[] = []
+  #items = new TinyQueue<Item>([], byDue)
   readonly #current = new LeaseMap<Item>()
 
   get size(): number {
@@ -35,7 +36,6 @@ class Heap implements DueQueue {
     const item = { id, due }
     this.#current.set(id, item)
     this.#items.push(item)
-    this.#rise(this.#items.length - 1)
     this.#removeStale()
   }
 
@@ -46,14 +46,14 @@ class Heap implements DueQueue {
 
   clear(): void {
     this.#current.clear()
-    this.#items = []
+    this.#items = new TinyQueue([], byDue)
   }
 
   takeDue(now: number): bigint | null {
     for (;;) {
-      const first = this.#items[0]
+      const first = this.#items.peek()
       if (first === undefined || first.due > now) return null
-      this.#removeFirst()
+      this.#items.pop()
       if (this.#current.get(first.id) !== first) continue
       this.#current.delete(first.id)
       return first.id
@@ -62,44 +62,10 @@ class Heap implements DueQueue {
 
   #removeStale(): void {
     if (this.#items.length <= 2 * this.#current.size + 64) return
-    // A sorted array is a valid min-heap.
-    this.#items = this.#current.values().sort((a, b) => a.due - b.due)
+    this.#items = new TinyQueue(this.#current.values(), byDue)
   }
+}
 
-  #removeFirst(): void {
-    const last = this.#items.pop()
-    if (last === undefined || this.#items.length === 0) return
-    this.#items[0] = last
-    this.#sink(0)
-  }
-
-  #due(at: number): number {
-    return this.#items[at]?.due ?? Infinity
-  }
-
-  #swap(a: number, b: number): void {
-    const [itemA, itemB] = [this.#items[a], this.#items[b]]
-    if (itemA === undefined || itemB === undefined) return
-    this.#items[a] = itemB
-    this.#items[b] = itemA
-  }
-
-  #rise(from: number): void {
-    for (let at = from; at > 0;) {
-      const parent = (at - 1) >> 1
-      if (this.#due(parent) <= this.#due(at)) return
-      this.#swap(parent, at)
-      at = parent
-    }
-  }
-
-  #sink(from: number): void {
-    for (let at = from; ;) {
-      const left = 2 * at + 1
-      const child = this.#due(left + 1) < this.#due(left) ? left + 1 : left
-      if (this.#due(at) <= this.#due(child)) return
-      this.#swap(at, child)
-      at = child
-    }
-  }
+function byDue(a: Item, b: Item): number {
+  return a.due - b.due
 }

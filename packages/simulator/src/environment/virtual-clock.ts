@@ -1,4 +1,5 @@
 import { systemEnvironment } from '@coracle/raft-core'
+import TinyQueue from 'tinyqueue'
 
 interface ScheduledEvent {
   readonly time: number
@@ -15,7 +16,10 @@ interface ScheduledEvent {
 export class VirtualClock {
   #now = 0
   #sequence = 0
-  readonly #queue: ScheduledEvent[] = []
+  readonly #queue = new TinyQueue<ScheduledEvent>(
+    [],
+    (a, b) => a.time - b.time || a.sequence - b.sequence,
+  )
 
   get now(): number {
     return this.#now
@@ -39,8 +43,8 @@ export class VirtualClock {
   async run(isOver: () => boolean): Promise<void> {
     await promisesSettled()
     for (let count = 1; !isOver(); count++) {
-      const event = this.#pop()
-      if (event === null) return
+      const event = this.#queue.pop()
+      if (event === undefined) return
       this.#now = event.time
       event.run()
       if (count % EVENTS_PER_TURN === 0) await eventLoopTurn()
@@ -51,41 +55,8 @@ export class VirtualClock {
   #push(delayMs: number, run: () => void, settlesNothing: boolean): void {
     if (!(delayMs >= 0)) throw new RangeError(`a delay cannot be ${delayMs} ms`)
     this.#sequence += 1
-    const queue = this.#queue
-    const added = { time: this.#now + delayMs, sequence: this.#sequence, run, settlesNothing }
-    let at = queue.length
-    while (at > 0) {
-      const parent = (at - 1) >> 1
-      if (!isBefore(added, queue[parent] as ScheduledEvent)) break
-      queue[at] = queue[parent] as ScheduledEvent
-      at = parent
-    }
-    queue[at] = added
+    this.#queue.push({ time: this.#now + delayMs, sequence: this.#sequence, run, settlesNothing })
   }
-
-  #pop(): ScheduledEvent | null {
-    const queue = this.#queue
-    const first = queue[0]
-    const last = queue.pop()
-    if (first === undefined || last === undefined) return null
-    if (queue.length === 0) return first
-    let at = 0
-    for (;;) {
-      let child = 2 * at + 1
-      if (child >= queue.length) break
-      const right = queue[child + 1]
-      if (right !== undefined && isBefore(right, queue[child] as ScheduledEvent)) child += 1
-      if (!isBefore(queue[child] as ScheduledEvent, last)) break
-      queue[at] = queue[child] as ScheduledEvent
-      at = child
-    }
-    queue[at] = last
-    return first
-  }
-}
-
-function isBefore(a: ScheduledEvent, b: ScheduledEvent): boolean {
-  return a.time < b.time || (a.time === b.time && a.sequence < b.sequence)
 }
 
 /**
