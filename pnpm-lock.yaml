@@ -1149,6 +1149,15 @@ importers:
       '@coracle/etcd-protocol':
         specifier: workspace:~
         version: link:../etcd-protocol
+      '@peculiar/asn1-schema':
+        specifier: 'catalog:'
+        version: 3.1.1(asn1js@4.1.0)
+      '@peculiar/asn1-x509':
+        specifier: 'catalog:'
+        version: 3.1.1(@peculiar/asn1-schema@3.1.1(asn1js@4.1.0))(asn1js@4.1.0)
+      asn1js:
+        specifier: 'catalog:'
+        version: 4.1.0
     devDependencies:
       '@coracle/tooling-test-support':
         specifier: workspace:*

@@ -50,6 +50,8 @@ const NO_CA = extension(id_ce_basicConstraints, new BasicConstraints({ cA: false
  * position as `keyCertSign`.
  */
 const NETSCAPE_CA = extension('2.16.840.1.113730.1.1', new KeyUsage(KeyUsageFlags.keyCertSign))
+/** An unknown extension whose value contains the encoded ID of Basic Constraints. */
+const LOOKALIKE = extension('1.2.3.4', new ExtendedKeyUsage([id_ce_basicConstraints]))
 const FOR_CODE = extension(id_ce_extKeyUsage, new ExtendedKeyUsage([id_kp_codeSigning]))
 const FOR_OTHER_NAMES = extension(
   id_ce_nameConstraints,
@@ -113,6 +115,9 @@ export const REJECTED: Readonly<Record<string, Chain>> = {
   'the certificate itself, for signing code': itself(issue(middle, [HOST, FOR_CODE])),
   'a signer that is not a CA': below(issue(root, [HOST])),
   'a signer with keyCertSign but no basic constraints': below(issue(root, [MAY_SIGN])),
+  'a signer whose other extension mentions basic constraints': below(
+    issue(root, [MAY_SIGN, LOOKALIKE]),
+  ),
   'a signer with keyCertSign and CA:FALSE': below(issue(null, [NO_CA, MAY_SIGN])),
   'a signer marked as a CA only by the Netscape extension': below(issue(root, [NETSCAPE_CA])),
 }

@@ -5,19 +5,13 @@
 import { X509Certificate } from 'node:crypto'
 import { isIP } from 'node:net'
 import { checkServerIdentity, type PeerCertificate, type SecureContextOptions } from 'node:tls'
+import { AsnConvert } from '@peculiar/asn1-schema'
+import * as x509 from '@peculiar/asn1-x509'
 
 type Trust = Pick<SecureContextOptions, 'ca' | 'allowPartialTrustChain'>
 
 const PEM_BLOCK = /-----BEGIN ([A-Z0-9 ]*CERTIFICATE)-----[^-]*-----END \1-----/g
-/**
- * Patterns for hex-encoded DER extensions (RFC 5280, 4.2.1). The last two capture the first flags
- * byte.
- */
-const BASIC_CONSTRAINTS = /^(?:..)*?0603551d13/
-const KEY_USAGE = /^(?:..)*?0603551d0f(?:0101ff)?04..03....(..)/
-const NETSCAPE_TYPE = /^(?:..)*?06096086480186f8420101(?:0101ff)?04..03....(..)/
-/** The `keyCertSign` bit in Key Usage, and the `sslCA` bit in Netscape Cert Type. */
-const MAY_SIGN = 0x04
+const NETSCAPE_TYPE = '2.16.840.1.113730.1.1'
 
 /**
  * Returns TLS options that use each certificate as a trust anchor, whether root, intermediate or
@@ -33,7 +27,7 @@ export function trustAuthorities(
   const anchors: string[] = []
   for (const block of splitPem(ca)) {
     const certificate = new X509Certificate(block)
-    if (signsWithoutBeingAuthority(certificate) && !isRoot(certificate)) onIgnored?.(certificate)
+    if (signsWithoutBeingAuthority(certificate)) onIgnored?.(certificate)
     else anchors.push(block)
   }
   return { ca: anchors, allowPartialTrustChain: true }
@@ -83,9 +77,12 @@ function isRoot(certificate: X509Certificate): boolean {
 }
 
 /** Without Basic Constraints, OpenSSL infers CA status from Key Usage or Netscape Cert Type. */
-function signsWithoutBeingAuthority({ raw }: X509Certificate): boolean {
-  const der = raw.toString('hex')
-  if (BASIC_CONSTRAINTS.test(der)) return false
-  const [, flags = '00'] = KEY_USAGE.exec(der) ?? NETSCAPE_TYPE.exec(der) ?? []
-  return (Number.parseInt(flags, 16) & MAY_SIGN) !== 0
+function signsWithoutBeingAuthority(certificate: X509Certificate): boolean {
+  if (certificate.ca || isRoot(certificate)) return false
+  const { extensions } = AsnConvert.parse(certificate.raw, x509.Certificate).tbsCertificate
+  const find = (id: string) => extensions?.find(({ extnID }) => extnID === id)
+  const usage = find(x509.id_ce_keyUsage) ?? find(NETSCAPE_TYPE)
+  if (usage === undefined || find(x509.id_ce_basicConstraints)) return false
+  // Netscape's `sslCA` bit has the position of `keyCertSign`.
+  return AsnConvert.parse(usage.extnValue, x509.KeyUsage).toJSON().includes('keyCertSign')
 }
