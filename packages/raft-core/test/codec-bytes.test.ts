@@ -113,6 +113,10 @@ describe('crc32', () => {
     expect(crc32(new Uint8Array())).toBe(0)
   })
 
+  test('an empty chunk does not change the checksum', () => {
+    expect(crc32(new Uint8Array(new ArrayBuffer(0)), 5)).toBe(5)
+  })
+
   test('matches the reference implementation, in one call or incrementally', () => {
     fc.assert(
       fc.property(blob, blob, (a, b) => {

@@ -3,14 +3,10 @@ import { checkBytes } from '../checks.ts'
 
 const REVERSED_POLYNOMIAL = 0xed_b8_83_20
 
-type Crc32 = (bytes: Uint8Array, continued: number) => number
-
-/** The native zlib implementation, if available. It is tens of times faster on large inputs. */
-const native = (builtinModule('node:zlib') as { readonly crc32?: Crc32 } | undefined)?.crc32
-/**
- * Inputs smaller than this are checksummed in JavaScript, which is faster than calling into zlib.
- */
-const MIN_NATIVE_BYTES = 32
+/** Browsers have no zlib. */
+const compute =
+  (builtinModule('node:zlib') as { crc32: typeof computeByTable } | undefined)?.crc32 ??
+  computeByTable
 
 /**
  * Computes the CRC-32 used by Ethernet, gzip and zlib. Also works in browsers.
@@ -19,7 +15,11 @@ const MIN_NATIVE_BYTES = 32
  */
 export function crc32(bytes: Uint8Array, continued: number = 0): number {
   checkBytes('bytes', bytes)
-  if (native !== undefined && bytes.length >= MIN_NATIVE_BYTES) return native(bytes, continued)
+  // Node 20's zlib returns 0 for an empty buffer, which would restart the checksum.
+  return bytes.length === 0 ? continued : compute(bytes, continued)
+}
+
+function computeByTable(bytes: Uint8Array, continued: number): number {
   let crc = ~continued
   for (const byte of bytes) crc = (TABLE[(crc ^ byte) & 0xff] as number) ^ (crc >>> 8)
   return ~crc >>> 0
