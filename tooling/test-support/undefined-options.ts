@@ -1,18 +1,7 @@
 /** Tests that an option that is undefined behaves as if it were omitted. */
+import * as files from 'node:fs'
 
-/** Some packages compile their tests without Node's types, so this file declares what it uses. */
-interface Files {
-  existsSync(path: string): boolean
-  readdirSync(path: string): string[]
-  readFileSync(path: string, encoding: 'utf8'): string
-}
-
-interface Host {
-  readonly process: { getBuiltinModule(name: 'node:fs'): Files }
-}
-
-const files = (globalThis as unknown as Host).process.getBuiltinModule('node:fs')
-const PACKAGES = `${Reflect.get(import.meta, 'dirname')}/../../packages`
+const PACKAGES = `${import.meta.dirname}/../../packages`
 const PROPERTY = /^ +(?:readonly )?(\w+)\??:/gm
 /** The options of `node:tls` that our options inherit. The API reports do not list them. */
 const NODE_TLS_OPTIONS = [

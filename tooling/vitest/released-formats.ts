@@ -5,15 +5,39 @@
 import { mkdirSync, readdirSync, readFileSync, writeFileSync } from 'node:fs'
 import { gunzipSync, gzipSync } from 'node:zlib'
 import { describe, expect, test } from 'vitest'
-import type * as declared from './released-formats-types.d.ts'
 
 type Fixture = Record<string, { readonly sample: unknown; readonly output: unknown }>
 
 const EXTENSION = '.json.gz'
 
-export const format: typeof declared.format = (definition) => definition as declared.Formats[string]
+/** Samples and outputs consist of JSON values, bytes and bigints. */
+export interface Format<Sample, Output> {
+  /** Use a different value for each field. A fixture keeps its own sample, so this one may change. */
+  readonly sample: Sample
+  write(this: void, sample: Sample): Output | Promise<Output>
+  /** Returns the sample from which the output was written. */
+  read?(this: void, output: Output): unknown
+  /**
+   * Selects the deterministic part of the output, which must stay the same so that users can roll
+   * back. Objects may gain fields. Defaults to the entire output, and `null` selects nothing.
+   */
+  readonly pinned?: ((output: Output) => unknown) | null
+  /** The last release before a deliberate change to the writer. Its output is then only read. */
+  readonly changedAfter?: string
+}
 
-export const testReleasedFormats: typeof declared.testReleasedFormats = (testUrl, formats) => {
+export type Formats = Readonly<Record<string, Format<unknown, unknown>>>
+
+/** Checks that the members of a format have matching types. */
+export function format<Sample, Output>(definition: Format<Sample, Output>): Formats[string] {
+  return definition as Formats[string]
+}
+
+/**
+ * Defines tests for each fixture in the directory `released/formats` next to the test file. Under
+ * `pnpm promise`, records the fixture of the new release instead.
+ */
+export function testReleasedFormats(testUrl: string, formats: Formats): void {
   const directory = new URL('released/formats/', testUrl)
   const version = process.env['CORACLE_PROMISE']
   if (version !== undefined) return record(directory, version, formats)
@@ -47,7 +71,7 @@ export const testReleasedFormats: typeof declared.testReleasedFormats = (testUrl
   })
 }
 
-function record(directory: URL, version: string, formats: declared.Formats): void {
+function record(directory: URL, version: string, formats: Formats): void {
   const fixture: Fixture = {}
   test.each(Object.entries(formats))('records the %s', async (name, { sample, write }) => {
     fixture[name] = { sample, output: await write(sample) }

@@ -1,24 +1,12 @@
 /** Shared background work must not inherit any caller's `AsyncLocalStorage` context. */
+import { AsyncLocalStorage } from 'node:async_hooks'
 import { expect, test } from 'vitest'
 import { kvStateMachine, taskScheduler } from '../src/index.ts'
 import { loop, open, SlowFiles, until } from './on-disk.ts'
 import { applyPut } from './requests.ts'
 import { watch, watchRequest } from './watchers.ts'
 
-interface Host {
-  readonly process: {
-    getBuiltinModule(name: 'node:async_hooks'): {
-      AsyncLocalStorage: new () => {
-        run<Result>(store: string, action: () => Result): Result
-        getStore(): string | undefined
-      }
-    }
-  }
-}
-
-/** This package does not include Node's type definitions. */
-const { process } = globalThis as unknown as Host
-const user = new (process.getBuiltinModule('node:async_hooks').AsyncLocalStorage)()
+const user = new AsyncLocalStorage<string>()
 const USERS = ['ada', 'bob']
 
 test("watch callbacks do not inherit the caller's async context", async () => {

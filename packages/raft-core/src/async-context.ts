@@ -7,13 +7,7 @@
  */
 import { builtinModule } from './builtin.ts'
 
-interface AsyncHooks {
-  readonly AsyncResource: new (type: string) => {
-    runInAsyncScope<Result>(action: () => Result): Result
-  }
-}
-
-const hooks = /* @__PURE__ */ builtinModule('node:async_hooks') as AsyncHooks | undefined
+const hooks = /* @__PURE__ */ builtinModule?.('node:async_hooks')
 
 /**
  * Binds `action` to the current async context. A faster equivalent of `AsyncResource.bind`,

@@ -1,11 +1,6 @@
-interface Host {
-  readonly process?: { getBuiltinModule?(name: string): unknown }
-}
-
 /**
- * Loads a Node.js built-in module, or returns undefined in a browser. A regular import cannot be
- * used, because browser bundlers would try to resolve it.
+ * Loads a Node.js built-in module. Undefined in a browser. Code that only Node runs cannot use a
+ * regular import either, because browsers load its entry point too.
  */
-export function builtinModule(name: `node:${string}`): unknown {
-  return (globalThis as Host).process?.getBuiltinModule?.(name)
-}
+export const builtinModule: NodeJS.Process['getBuiltinModule'] | undefined =
+  globalThis.process?.getBuiltinModule?.bind(globalThis.process)

@@ -1,22 +1,13 @@
 /** Tests that a node runs in the `AsyncLocalStorage` context in which it was started. */
+import { AsyncLocalStorage } from 'node:async_hooks'
 import { expect, test } from 'vitest'
-import { builtinModule } from '../src/builtin.ts'
 import { type Environment, startNode, systemEnvironment } from '../src/index.ts'
 import { Disk } from './support/disk.ts'
 import { text, voters } from './support/messages.ts'
 import { ListMachine, TestStorage, World } from './support/world.ts'
 
-/**
- * Load the module dynamically, because this package does not include the Node.js type definitions.
- */
-const { AsyncLocalStorage } = builtinModule('node:async_hooks') as {
-  AsyncLocalStorage: new () => {
-    run<Result>(store: string, action: () => Result): Result
-    getStore(): string | undefined
-  }
-}
 const USERS = ['ada', 'bob', 'eve']
-const user = new AsyncLocalStorage()
+const user = new AsyncLocalStorage<string>()
 
 /** Records the async context of every method call in `seen`. */
 function spied<Part extends object>(part: Part, seen: Set<unknown>): Part {

@@ -1,8 +1,5 @@
 import { beforeEach, expect, test, vi } from 'vitest'
-import { builtinModule } from '../src/builtin.ts'
 import { retryWhileBusy } from '../src/storage/busy-file.ts'
-
-vi.mock('../src/builtin.ts')
 
 beforeEach(() => {
   vi.useFakeTimers()
@@ -17,7 +14,7 @@ test.each([
   ['win32', 'ENOENT', 0],
   ['linux', 'EPERM', 0],
 ])('on %s, a change that fails with %s is retried for %i ms', async (platform, code, ms) => {
-  vi.mocked(builtinModule).mockReturnValue({ platform })
+  using _ = vi.spyOn(process, 'platform', 'get').mockReturnValue(platform as never)
   const error = Object.assign(new Error(code), { code })
   const startedMs = Date.now()
   const outcome = retryWhileBusy(() => Promise.reject(error)).catch((cause: unknown) => cause)

@@ -1,5 +1,7 @@
+import { setImmediate } from 'node:timers/promises'
 import type { AppendBatch, Entry, Storage } from '@coracle/raft-core'
-import { describe, expect, test, vi } from 'vitest'
+import { collectGarbage } from '@coracle/tooling-test-support'
+import { describe, expect, test } from 'vitest'
 import { memoryDisk, memoryStorage } from '../src/index.ts'
 
 const ALL = { maxBytes: Infinity }
@@ -28,13 +30,6 @@ describe('memoryStorage', () => {
   })
 
   test('releases compacted entries once they make up half of the log', async () => {
-    // Static imports would require Node's types, which this package is type-checked without.
-    const { collectGarbage } = await vi.importActual<{ collectGarbage: () => void }>(
-      '@coracle/tooling-test-support',
-    )
-    const { setImmediate } = await vi.importActual<{ setImmediate: () => Promise<void> }>(
-      'node:timers/promises',
-    )
     const references: WeakRef<Uint8Array>[] = []
     await using storage = memoryStorage()
     await storage.load()

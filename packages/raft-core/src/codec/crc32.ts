@@ -4,9 +4,7 @@ import { checkBytes } from '../checks.ts'
 const REVERSED_POLYNOMIAL = 0xed_b8_83_20
 
 /** Browsers have no zlib. */
-const compute =
-  (builtinModule('node:zlib') as { crc32: typeof computeByTable } | undefined)?.crc32 ??
-  computeByTable
+const compute = builtinModule?.('node:zlib').crc32 ?? computeByTable
 
 /**
  * Computes the CRC-32 used by Ethernet, gzip and zlib. Also works in browsers.

@@ -1,9 +1,5 @@
 import { builtinModule } from '../builtin.ts'
 
-interface NodeOs {
-  readonly constants: { readonly errno: Readonly<Record<string, number>> }
-}
-
 /**
  * Whether an error, or one of its causes, is one of these system errors. Compares the number too, because
  * Node.js has no code for some errors, such as `EDQUOT`, and `EOPNOTSUPP` on macOS.
@@ -13,7 +9,8 @@ interface NodeOs {
 export function hasErrorCode(error: unknown, codes: readonly string[]): boolean {
   if (typeof error !== 'object' || error === null) return false
   const { code, errno, cause } = error as Readonly<Record<string, unknown>>
-  const numbers = (builtinModule('node:os') as NodeOs | undefined)?.constants.errno
+  const numbers: Readonly<Record<string, number>> | undefined =
+    builtinModule?.('node:os').constants.errno
   const matches = (name: string): boolean =>
     code === name || (typeof errno === 'number' && -errno === numbers?.[name])
   return codes.some(matches) || hasErrorCode(cause, codes)

@@ -1,5 +1,3 @@
-import { builtinModule } from '../builtin.ts'
-
 const ADDRESS_BYTES = 108
 
 /**
@@ -9,6 +7,5 @@ const ADDRESS_BYTES = 108
  * @internal
  */
 export function abstractSocketPath(name: string): string {
-  const { versions } = builtinModule('node:process') as { readonly versions: object }
-  return `\0${name}`.padEnd('bun' in versions ? ADDRESS_BYTES - 1 : ADDRESS_BYTES, '-')
+  return `\0${name}`.padEnd('bun' in process.versions ? ADDRESS_BYTES - 1 : ADDRESS_BYTES, '-')
 }

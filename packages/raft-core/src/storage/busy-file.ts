@@ -1,4 +1,3 @@
-import { builtinModule } from '../builtin.ts'
 import { systemEnvironment } from '../environment.ts'
 import { sleep } from '../waiting.ts'
 
@@ -25,6 +24,5 @@ export async function retryWhileBusy(change: () => Promise<void>): Promise<void>
 }
 
 function isBusy(error: unknown): boolean {
-  const host = builtinModule('node:process') as { readonly platform: string } | undefined
-  return host?.platform === 'win32' && BUSY_CODES.includes((error as { code?: unknown }).code)
+  return process.platform === 'win32' && BUSY_CODES.includes((error as { code?: unknown }).code)
 }

@@ -1,20 +1,8 @@
 /** Directory operations of the storage adapters. They pass Node's modules, because raft-core has no I/O of its own. */
+import type * as Fs from 'node:fs'
+import type { PlatformPath } from 'node:path'
 
 type Callback<Value> = (error: Error | null, value: Value) => void
-
-interface NodeFs {
-  open(path: string, flags: 'r', done: Callback<number>): void
-  fsync(descriptor: number, done: Callback<void>): void
-  close(descriptor: number, done: Callback<void>): void
-  readdirSync(path: string): string[]
-  statSync(path: string, options: { throwIfNoEntry: false }): { readonly size: number } | undefined
-  readonly promises: { realpath(path: string): Promise<string> }
-}
-
-interface NodePath {
-  dirname(path: string): string
-  resolve(...paths: string[]): string
-}
 
 /** Error codes meaning that directory fsync is unsupported. Windows returns EPERM. */
 const UNSUPPORTED: readonly unknown[] = ['EPERM', 'EISDIR', 'EINVAL', 'ENOTSUP']
@@ -26,7 +14,7 @@ const ACCESS_ERRORS: readonly unknown[] = ['EACCES', 'EPERM', 'EROFS', 'ERR_ACCE
  *
  * @internal
  */
-export async function fsyncDirectory(fs: NodeFs, path: string): Promise<void> {
+export async function fsyncDirectory(fs: typeof Fs, path: string): Promise<void> {
   // Use a raw descriptor, because Yarn Plug'n'Play does not implement `FileHandle.sync()`.
   const descriptor = await toPromise<number>((done) => fs.open(path, 'r', done))
   try {
@@ -44,7 +32,11 @@ export async function fsyncDirectory(fs: NodeFs, path: string): Promise<void> {
  *
  * @internal
  */
-export async function fsyncPath(fs: NodeFs, path: NodePath, location: string): Promise<void> {
+export async function fsyncPath(
+  fs: typeof Fs,
+  path: PlatformPath,
+  location: string,
+): Promise<void> {
   await fsyncDirectory(fs, location)
   const paths = [path.resolve(location), await fs.promises.realpath(location)]
   for (const parent of new Set(paths.flatMap((each) => listParents(path, each))))
@@ -58,14 +50,14 @@ export async function fsyncPath(fs: NodeFs, path: NodePath, location: string): P
  *
  * @internal
  */
-export function directoryBytes(fs: NodeFs, location: string): number {
+export function directoryBytes(fs: typeof Fs, location: string): number {
   return fs
     .readdirSync(location)
     .map((name) => fs.statSync(`${location}/${name}`, { throwIfNoEntry: false }))
     .reduce((sum, file) => sum + (file?.size ?? 0), 0)
 }
 
-function listParents(path: NodePath, location: string): readonly string[] {
+function listParents(path: PlatformPath, location: string): readonly string[] {
   const parent = path.dirname(location)
   return parent === location ? [] : [parent, ...listParents(path, parent)]
 }

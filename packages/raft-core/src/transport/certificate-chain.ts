@@ -1,34 +1,14 @@
 /** Reads the certificates in TLS options. */
-import { builtinModule } from '../builtin.ts'
+import type { X509Certificate } from 'node:crypto'
+import type { PeerCertificate, SecureContextOptions } from 'node:tls'
 
 const PEM_CERTIFICATE = /-----BEGIN CERTIFICATE-----[^-]+-----END CERTIFICATE-----/g
 
-export interface Certificate {
-  readonly subject?: string
-  readonly fingerprint256: string
-  readonly validFrom: string
-  readonly validTo: string
-  readonly keyUsage?: readonly string[] | undefined
-  checkIssued(issuer: Certificate): boolean
-}
-
-interface NodeCrypto {
-  readonly X509Certificate: new (encoded: string | Uint8Array) => Certificate
-}
-
-interface NodeTls {
-  createSecureContext(options: object): unknown
-  readonly TLSSocket: new (
-    socket: undefined,
-    options: object,
-  ) => { getCertificate(): { readonly raw: Uint8Array }; destroy(): void }
-}
-
 /** Returns the first certificate of `chain` with its issuers, which may be in `bundle`. */
 export function findChain(
-  chain: readonly Certificate[],
-  bundle: readonly Certificate[],
-): Certificate[] {
+  chain: readonly X509Certificate[],
+  bundle: readonly X509Certificate[],
+): X509Certificate[] {
   const candidates = latestFirst([...bundle, ...chain])
   const found = new Set(chain.slice(0, 1))
   for (const each of found) {
@@ -38,17 +18,17 @@ export function findChain(
   return [...found]
 }
 
-export function latestFirst(certificates: readonly Certificate[]): Certificate[] {
+export function latestFirst(certificates: readonly X509Certificate[]): X509Certificate[] {
   return certificates.toSorted((a, b) => endOf(b) - endOf(a))
 }
 
 /** Reads PEM data in any form that Node's TLS options accept. */
-export function parseCertificates(option: unknown): Certificate[] {
-  const { X509Certificate } = builtinModule('node:crypto') as NodeCrypto
+export function parseCertificates(option: unknown): X509Certificate[] {
+  const nodeCrypto = process.getBuiltinModule('node:crypto')
   const texts = [option ?? []].flat().map(decodePem)
   return (texts.join().match(PEM_CERTIFICATE) ?? []).flatMap((pem) => {
     try {
-      return [new X509Certificate(pem)]
+      return [new nodeCrypto.X509Certificate(pem)]
     } catch {
       // Node ignores an invalid CA too, and rejects an invalid certificate when it listens.
       return []
@@ -63,15 +43,15 @@ export function parsePfx({
 }: {
   readonly pfx?: unknown
   readonly passphrase?: unknown
-}): Certificate[] {
-  const { X509Certificate } = builtinModule('node:crypto') as NodeCrypto
-  const tls = builtinModule('node:tls') as NodeTls
+}): X509Certificate[] {
+  const nodeCrypto = process.getBuiltinModule('node:crypto')
+  const tls = process.getBuiltinModule('node:tls')
   try {
-    const secureContext = tls.createSecureContext({ pfx, passphrase })
-    const socket = new tls.TLSSocket(undefined, { secureContext })
-    const { raw } = socket.getCertificate()
+    const secureContext = tls.createSecureContext({ pfx, passphrase } as SecureContextOptions)
+    const socket = new tls.TLSSocket(undefined as never, { secureContext })
+    const { raw } = socket.getCertificate() as PeerCertificate
     socket.destroy()
-    return [new X509Certificate(raw)]
+    return [new nodeCrypto.X509Certificate(raw)]
   } catch {
     // Node reports the error when it listens.
     return []
@@ -85,7 +65,7 @@ export function decodePem(pem: unknown): string {
   return new TextDecoder().decode(new Uint8Array(pem.buffer, pem.byteOffset, pem.byteLength))
 }
 
-export function endOf({ validTo }: Certificate): number {
+export function endOf({ validTo }: X509Certificate): number {
   return toMs(validTo)
 }
 

@@ -2,16 +2,10 @@
  * Warns before a certificate expires. Open connections outlive it, so the expiry would otherwise show
  * only when they are interrupted, and then on all members at once.
  */
+import type { X509Certificate } from 'node:crypto'
 import type { Environment } from '../environment.ts'
 import { quote, type Warn } from '../warnings.ts'
-import {
-  type Certificate,
-  endOf,
-  findChain,
-  latestFirst,
-  parseCertificates,
-  toMs,
-} from './certificate-chain.ts'
+import { endOf, findChain, latestFirst, parseCertificates, toMs } from './certificate-chain.ts'
 
 /** The warning comes 30 days ahead, or in the last tenth of a shorter lifetime, when automatic renewal is overdue. */
 const MAX_NOTICE_MS = 30 * 86_400_000
@@ -24,7 +18,7 @@ export class CertificateExpiry {
   readonly #owner: string
   readonly #clock: Pick<Environment, 'timeOfDay' | 'every'>
   readonly #warn: Warn
-  #certificates: readonly Certificate[] = []
+  #certificates: readonly X509Certificate[] = []
   /** The last message for each fingerprint. */
   #reported = new Map<string, string | undefined>()
   #stopTimer: (() => void) | undefined
@@ -69,7 +63,8 @@ export class CertificateExpiry {
   }
 }
 
-function describeExpiry(certificate: Certificate, nowMs: number): string | null {
+function describeExpiry(certificate: X509Certificate, nowMs: number): string | null {
+  // eslint-disable-next-line typescript/no-useless-default-assignment -- an empty subject is undefined
   const { subject = '', validFrom, validTo } = certificate
   const endMs = endOf(certificate)
   const noticeMs = Math.min(MAX_NOTICE_MS, NOTICE_SHARE * (endMs - toMs(validFrom)))
@@ -83,7 +78,10 @@ function describeExpiry(certificate: Certificate, nowMs: number): string | null 
  * bundle are ignored. If the bundle has none of the issuers, as when it only verifies clients, its
  * CA that expires last is included too.
  */
-function findNeeded(chain: readonly Certificate[], bundle: readonly Certificate[]): Certificate[] {
+function findNeeded(
+  chain: readonly X509Certificate[],
+  bundle: readonly X509Certificate[],
+): X509Certificate[] {
   const needed = findChain(chain, bundle)
   const isAnchored = bundle.some((each) => needed.includes(each))
   return isAnchored ? needed : [...needed, ...latestFirst(bundle).slice(0, 1)]

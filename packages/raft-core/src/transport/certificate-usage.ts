@@ -2,8 +2,9 @@
  * Checks the extended key usage of certificates. Open connections outlive a renewal, so a wrong usage
  * would otherwise show only after several members have restarted.
  */
+import type { X509Certificate } from 'node:crypto'
 import { quote } from '../warnings.ts'
-import { type Certificate, findChain, parseCertificates } from './certificate-chain.ts'
+import { findChain, parseCertificates } from './certificate-chain.ts'
 
 const USAGES = { serverAuth: '1.3.6.1.5.5.7.3.1', clientAuth: '1.3.6.1.5.5.7.3.2' } as const
 
@@ -24,18 +25,18 @@ interface PemOptions {
 export function findUnusableCertificates(
   { cert, ca }: PemOptions,
   usage: CertificateUsage,
-): Certificate[] {
+): X509Certificate[] {
   return [cert]
     .flat()
     .flatMap((chain) => findChain(parseCertificates(chain), parseCertificates(ca)))
-    .filter(({ keyUsage }) => keyUsage?.includes(USAGES[usage]) === false)
+    .filter(({ keyUsage }: Partial<X509Certificate>) => keyUsage?.includes(USAGES[usage]) === false)
 }
 
 /** Returns a warning for each certificate or issuer that excludes `usage`. */
 export function findUsageMistakes(tls: PemOptions, usage: CertificateUsage): string[] {
   const direction = usage === 'serverAuth' ? 'to' : 'from'
   const mistakes = findUnusableCertificates(tls, usage).map(
-    ({ subject = '' }) =>
+    ({ subject = '' }: Partial<X509Certificate>) =>
       `depends on the certificate ${quote(subject)}, whose extended key usage lacks ${usage}. Open connections keep working, but new ones ${direction} this node fail. Reissue it with ${usage}`,
   )
   // A self-signed certificate is also its own issuer.

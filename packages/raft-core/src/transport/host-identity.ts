@@ -1,33 +1,15 @@
 /** Names the host of a TLS connection, and checks a certificate against that name. */
-import { builtinModule } from '../builtin.ts'
+import type { PeerCertificate } from 'node:tls'
 import type { Place } from './address.ts'
-
-export interface Certificate {
-  readonly raw: Uint8Array
-}
-
-interface NodeTls {
-  checkServerIdentity(host: string, certificate: Certificate): Error | undefined
-}
-
-interface NodeNet {
-  isIP(host: string): number
-  isIPv6(host: string): boolean
-}
-
-interface NodeCrypto {
-  readonly X509Certificate: new (der: Uint8Array) => { checkIP(ip: string): string | undefined }
-}
 
 /**
  * Runs Node's `checkServerIdentity`. Some releases of Node, such as 24.18, never match an IPv6
  * address (nodejs/node#64144), so OpenSSL decides on an IPv6 address that Node rejects.
  */
-export function checkHostIdentity(host: string, certificate: Certificate): Error | undefined {
-  const mismatch = (builtinModule('node:tls') as NodeTls).checkServerIdentity(host, certificate)
-  if (mismatch === undefined || !(builtinModule('node:net') as NodeNet).isIPv6(host))
-    return mismatch
-  const { X509Certificate } = builtinModule('node:crypto') as NodeCrypto
+export function checkHostIdentity(host: string, certificate: PeerCertificate): Error | undefined {
+  const mismatch = process.getBuiltinModule('node:tls').checkServerIdentity(host, certificate)
+  if (mismatch === undefined || !process.getBuiltinModule('node:net').isIPv6(host)) return mismatch
+  const { X509Certificate } = process.getBuiltinModule('node:crypto')
   // A certificate cannot contain a zone, such as the `%eth0` of a link-local address.
   const address = host.replace(/%.*/, '')
   return new X509Certificate(certificate.raw).checkIP(address) === undefined ? mismatch : undefined
@@ -48,7 +30,7 @@ export function withServerName<Tls extends object>(
   place: Place,
 ): Tls & { readonly servername: string } {
   const name = tls.servername || ('path' in place ? 'localhost' : place.host)
-  const isSent = tls.servername !== '' && (builtinModule('node:net') as NodeNet).isIP(name) === 0
+  const isSent = tls.servername !== '' && process.getBuiltinModule('node:net').isIP(name) === 0
   return {
     ...tls,
     servername: isSent ? name.replace(/\.$/, '') : '',

@@ -16,7 +16,7 @@ const NODE_OPTIONS = [
 ] as const
 
 /**
- * This package lacks Node's types, so the tests of each caller check that these names are complete.
+ * The tests of each caller check that these names are complete.
  *
  * @internal
  */

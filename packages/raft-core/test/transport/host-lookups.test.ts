@@ -1,5 +1,5 @@
+import dns from 'node:dns'
 import { describe, expect, test, vi } from 'vitest'
-import { builtinModule } from '../../src/builtin.ts'
 import { HostLookups } from '../../src/transport/host-lookups.ts'
 import { peerSocketOptions } from '../../src/transport/socket-options.ts'
 import type { HostAddress } from '../../src/transport/system-resolver.ts'
@@ -180,19 +180,16 @@ describe('the options of a socket', () => {
     ['a.test', true],
     ['a.localhost', false],
   ])('for %s query only the families that the machine has: %s', async (name, isLimited) => {
-    const dns = builtinModule('node:dns') as { ADDRCONFIG: number; lookup(): void }
-    const { platform } = builtinModule('node:process') as { platform: string }
     using lookup = vi.spyOn(dns, 'lookup')
     lookup.mockImplementation(((_name: string, _options: object, done: Function) =>
       done(null, at('any'))) as never)
     await new Promise((resolve) => peerSocketOptions(5_000).lookup(name, {}, resolve))
-    const hints = isLimited && platform !== 'win32' ? dns.ADDRCONFIG : 0
+    const hints = isLimited && process.platform !== 'win32' ? dns.ADDRCONFIG : 0
     expect(lookup).toHaveBeenCalledWith(name, { all: true, hints }, expect.anything())
   })
 
   test('supply all addresses, or the first if family selection is disabled', async () => {
     const addresses = [...at('first'), ...at('second')]
-    const dns = builtinModule('node:dns') as { lookup(): void }
     using _ = vi
       .spyOn(dns, 'lookup')
       .mockImplementation(((

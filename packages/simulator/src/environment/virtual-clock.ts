@@ -72,18 +72,12 @@ function eventLoopTurn(): Promise<void> {
   return new Promise((resolve) => system.schedule(resolve))
 }
 
-/** `process.nextTick` is only available in Node.js. */
-interface Ticking {
-  readonly process?: { readonly nextTick?: (run: () => void) => void }
-}
-
 /**
  * Waits until the microtask queue is empty. In Node.js, a `nextTick` callback queued from a promise
  * runs after all microtasks, and is much cheaper than a full event loop iteration.
  */
 function promisesSettled(): Promise<void> {
-  const { process } = globalThis as Ticking
-  const nextTick = process?.nextTick
-  if (nextTick === undefined) return eventLoopTurn()
-  return Promise.resolve().then(() => new Promise((resolve) => nextTick(resolve)))
+  const { process } = globalThis
+  if (process?.nextTick === undefined) return eventLoopTurn()
+  return Promise.resolve().then(() => new Promise((resolve) => process.nextTick(resolve)))
 }

@@ -62,7 +62,7 @@ export function certificateWarnings(
   const time = checkValidityPeriod(leaf, new Date())
   const unusable = purposes.flatMap((purpose) =>
     findUnusableCertificates(tls, purpose).map((each) =>
-      describe(each as X509Certificate, `is not valid for ${purpose}`),
+      describe(each, `is not valid for ${purpose}`),
     ),
   )
   // A self-signed certificate is also its own issuer.

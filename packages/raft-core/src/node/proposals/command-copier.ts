@@ -6,9 +6,7 @@ const MAX_SHARED_BYTES = BLOCK_BYTES / 8
 /** Lets a state machine view a command as any typed array, as it can a buffer of its own. */
 const ALIGNMENT = 8
 
-const threads = /* @__PURE__ */ builtinModule('node:worker_threads') as
-  | { markAsUntransferable?(buffer: ArrayBuffer): void }
-  | undefined
+const threads = /* @__PURE__ */ builtinModule?.('node:worker_threads')
 
 /**
  * Copies proposed commands. Small commands share a block, because an ArrayBuffer costs several times
