@@ -17,12 +17,5 @@ export function countBytes(encoded: Encoded): number {
 
 /** Concatenates a message's chunks into a single buffer. */
 export function joined(encoded: Encoded): Uint8Array {
-  if (encoded instanceof Uint8Array) return encoded
-  const whole = new Uint8Array(countBytes(encoded))
-  let at = 0
-  for (const part of encoded) {
-    whole.set(part, at)
-    at += part.length
-  }
-  return whole
+  return encoded instanceof Uint8Array ? encoded : Buffer.concat(encoded)
 }

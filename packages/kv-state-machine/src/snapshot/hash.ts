@@ -25,7 +25,7 @@ export interface KvHash {
 }
 
 /** The initial hash value. etcd hashes the name of its bbolt bucket, `key`, before the data. */
-const BUCKET_HASH = crc32c(ascii('key'))
+const BUCKET_HASH = crc32c(new TextEncoder().encode('key'))
 const UNDERSCORE = 0x5f
 const TOMBSTONE = 0x74
 
@@ -210,8 +210,4 @@ class RevisionKey {
     this.#view.setUint32(13, sub)
     return segment.isTombstone(slot) ? this.#bytes : this.#ofPut
   }
-}
-
-function ascii(text: string): Uint8Array {
-  return Uint8Array.from(text, (character) => character.charCodeAt(0))
 }

@@ -8,7 +8,7 @@ import * as errors from '../../protocol/errors.ts'
 import { keyValue } from '../../protocol/key-value.ts'
 import { watchKeys } from './watch-keys.ts'
 import type { KvCalls } from './kv-calls.ts'
-import { ascii, concat, prefixRange, type OwnerQueue } from './owner-queue.ts'
+import { prefixRange, type OwnerQueue, withSuffix } from './owner-queue.ts'
 
 export function electionService(
   context: ServiceContext,
@@ -140,7 +140,7 @@ async function untilCandidate(
   startRevision: number,
   call: Call,
 ): Promise<void> {
-  const { key, range_end: rangeEnd } = prefixRange(concat(name, ascii('/')))
+  const { key, range_end: rangeEnd } = prefixRange(withSuffix(name, '/'))
   for await (const event of watchKeys(context, call, {
     key,
     rangeEnd,

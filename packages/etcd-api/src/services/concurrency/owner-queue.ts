@@ -81,8 +81,8 @@ export function ownerQueue(context: ServiceContext, kv: KvCalls): OwnerQueue {
     leaseOrDefault,
     async join(name, lease, value, call) {
       const owned = await leaseOrDefault(lease, call)
-      const prefix = concat(name, ascii('/'))
-      const key = concat(prefix, ascii(toBigInt(owned).toString(16)))
+      const prefix = withSuffix(name, '/')
+      const key = withSuffix(prefix, toBigInt(owned).toString(16))
       const answer = await kv.txn(
         {
           compare: [{ target: CREATE, key, create_revision: 0 }],
@@ -124,7 +124,7 @@ export function ownerQueue(context: ServiceContext, kv: KvCalls): OwnerQueue {
     async head(name, call) {
       const { header, kvs } = await kv.range(
         {
-          ...prefixRange(concat(name, ascii('/'))),
+          ...prefixRange(withSuffix(name, '/')),
           limit: 1,
           sort_order: ASCEND,
           sort_target: BY_CREATION,
@@ -171,13 +171,7 @@ export function prefixRange(prefix: Uint8Array): { key: Uint8Array; range_end: U
   return { key: prefix, range_end: end }
 }
 
-export function ascii(text: string): Uint8Array {
-  return new TextEncoder().encode(text)
-}
-
-export function concat(a: Uint8Array, b: Uint8Array): Uint8Array {
-  const both = new Uint8Array(a.length + b.length)
-  both.set(a)
-  both.set(b, a.length)
-  return both
+/** Returns a plain array, because in-process clients receive the key, and `Buffer.slice` does not copy. */
+export function withSuffix(key: Uint8Array, suffix: string): Uint8Array {
+  return new Uint8Array(Buffer.concat([key, Buffer.from(suffix)]))
 }
