@@ -2,6 +2,7 @@
 // side effects.
 declare class TextEncoder {
   encode(text: string): Uint8Array
+  encodeInto(text: string, target: Uint8Array): { readonly written: number }
 }
 declare class TextDecoder {
   constructor(label?: string, options?: { readonly fatal?: boolean; readonly ignoreBOM?: boolean })

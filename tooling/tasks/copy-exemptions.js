@@ -52,6 +52,7 @@ const INDEPENDENT = {
     'processLimit',
     'processLookups',
     'scratch',
+    'shortText',
     'used',
   ],
   'storage-file': ['slab', 'slabFree'],

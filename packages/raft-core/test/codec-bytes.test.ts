@@ -107,6 +107,15 @@ function crcByBits(bytes: Uint8Array): number {
   return ~crc >>> 0
 }
 
+test.each(['a', 'é', '€', '😀'])('a short string that ends with %s can have 255 bytes', (last) => {
+  const longest = 'a'.repeat(255 - new TextEncoder().encode(last).length) + last
+  const writer = new Writer()
+  writer.shortString(longest)
+  expect(new Reader(writer.finish()).shortString()).toBe(longest)
+  for (const tooLong of [`a${longest}`, longest + last, longest.repeat(2)])
+    expect(() => new Writer().shortString(tooLong)).toThrow(RangeError)
+})
+
 describe('crc32', () => {
   test('returns the standard CRC-32 check value', () => {
     expect(crc32(new TextEncoder().encode('123456789'))).toBe(0xcb_f4_39_26)

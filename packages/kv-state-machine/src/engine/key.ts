@@ -1,4 +1,3 @@
-import { MAX_ON_HEAP_BYTES } from '../bytes/byte-pool.ts'
 import type { BytePool } from '../bytes/byte-pool.ts'
 import type { KeyInterval } from './key-interval.ts'
 
@@ -20,20 +19,11 @@ export interface Bounds {
 /** Long keys are converted in chunks to stay within the function argument limit. */
 const CHUNK_BYTES = 4096
 
-const ascii = new TextDecoder()
-
 export function toKey(bytes: Uint8Array): Key {
-  // Such an array is probably on V8's heap. TextDecoder would first have to move it off the heap.
-  if (bytes.length <= MAX_ON_HEAP_BYTES && bytes.byteOffset === 0)
-    return Reflect.apply(String.fromCharCode, null, bytes) as string
-  let any = 0
-  for (let at = 0; at < bytes.length; at++) any |= bytes[at] as number
-  // ASCII fast path. TextDecoder gives the same result as latin1 and is four times faster.
-  if (any < 0x80) return ascii.decode(bytes)
+  if (bytes.length <= CHUNK_BYTES) return Reflect.apply(String.fromCharCode, null, bytes) as string
   let key = ''
-  for (let at = 0; at < bytes.length; at += CHUNK_BYTES) {
-    key += String.fromCharCode(...bytes.subarray(at, at + CHUNK_BYTES))
-  }
+  for (let at = 0; at < bytes.length; at += CHUNK_BYTES)
+    key += toKey(bytes.subarray(at, at + CHUNK_BYTES))
   return key
 }
 

@@ -19,7 +19,6 @@ export class CodecError extends Error {
 
 const TWO_32 = 2 ** 32
 const MAX_HIGH = 2 ** 21 - 1
-const SHORT_TEXT_BYTES = 24
 /**
  * Extra bytes to allocate when the buffer grows, so that a small field written after a large one
  * does not cause another reallocation.
@@ -188,26 +187,16 @@ export class Writer {
    * UTF-8 cannot encode.
    */
   string(value: string): void {
-    checkString('a string field', value)
-    if (isAscii(value)) {
-      this.u32(value.length)
-      this.#ascii(value)
-    } else {
-      this.bytes(encodeText(value))
-    }
+    checkText(value)
+    this.bytes(encoder.encode(value))
   }
 
   /** Writes a UTF-8 string of up to 255 bytes, such as a node id, with a u8 length prefix. */
   shortString(value: string): void {
-    checkString('a string field', value)
-    if (isAscii(value)) {
-      this.u8(value.length)
-      this.#ascii(value)
-    } else {
-      const bytes = encodeText(value)
-      this.u8(bytes.byteLength)
-      this.raw(bytes)
-    }
+    checkText(value)
+    const { written } = encoder.encodeInto(value, shortText)
+    this.u8(written)
+    this.raw(shortText.subarray(0, written))
   }
 
   /**
@@ -239,11 +228,6 @@ export class Writer {
     this.#length = 0
   }
 
-  #ascii(value: string): void {
-    const at = this.#reserve(value.length)
-    for (let i = 0; i < value.length; i++) this.#bytes[at + i] = value.charCodeAt(i)
-  }
-
   /**
    * Reserves space for `length` bytes. May reallocate `#bytes` and `#view`, so read those fields
    * only after this call.
@@ -265,6 +249,8 @@ export class Writer {
 }
 
 const encoder = new TextEncoder()
+/** Reused, because every packet names its group. A string that is too long fills over 255 bytes. */
+const shortText = new Uint8Array(255 + 4)
 // `ignoreBOM` preserves a leading byte order mark, which TextDecoder strips by default.
 const decoder = new TextDecoder('utf-8', { fatal: true, ignoreBOM: true })
 
@@ -273,33 +259,12 @@ function checkInteger(value: number, most: number): void {
     throw new RangeError(`${value} is not a whole number from 0 to ${most}`)
 }
 
-function encodeText(text: string): Uint8Array {
+function checkText(text: string): void {
+  checkString('a string field', text)
   if (/\p{Surrogate}/u.test(text)) throw new RangeError('a string contains a lone surrogate')
-  return encoder.encode(text)
 }
 
-function isAscii(text: string): boolean {
-  for (let i = 0; i < text.length; i++) if (text.charCodeAt(i) > 0x7f) return false
-  return true
-}
-
-/**
- * Decodes UTF-8. Short ASCII strings, such as most node ids, use a loop that is several times
- * faster than TextDecoder.
- */
 function decodeText(bytes: Uint8Array): string {
-  if (bytes.byteLength <= SHORT_TEXT_BYTES) {
-    let text = ''
-    for (const byte of bytes) {
-      if (byte > 0x7f) return decodeUtf8(bytes)
-      text += String.fromCharCode(byte)
-    }
-    return text
-  }
-  return decodeUtf8(bytes)
-}
-
-function decodeUtf8(bytes: Uint8Array): string {
   try {
     return decoder.decode(bytes)
   } catch (cause) {

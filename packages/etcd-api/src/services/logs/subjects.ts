@@ -34,7 +34,6 @@ export interface Topic {
 }
 
 export const MAX_TEXT_BYTES = 256
-const NEEDS_ESCAPE = /[^ -~]|\\/
 
 /**
  * Escapes a string or key for logging. Long input is truncated and ends with `\...`, a sequence
@@ -43,9 +42,7 @@ const NEEDS_ESCAPE = /[^ -~]|\\/
 export function toText(text: Uint8Array | string): string {
   const bytes = typeof text === 'string' ? Buffer.from(text.slice(0, MAX_TEXT_BYTES + 1)) : text
   if (bytes.length > MAX_TEXT_BYTES) return `${formatKey(bytes.subarray(0, MAX_TEXT_BYTES))}\\...`
-  // Fast path that avoids a Buffer allocation when no escaping is needed.
-  const plain = Reflect.apply(String.fromCharCode, null, bytes) as string
-  return NEEDS_ESCAPE.test(plain) ? formatKey(bytes) : plain
+  return formatKey(bytes)
 }
 
 const nothing: Describe = () => undefined
