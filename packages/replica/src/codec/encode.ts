@@ -160,7 +160,6 @@ class Encoder {
   }
 
   #string(value: string): void {
-    if (this.#writer.trySimpleText(value)) return
     this.#checkCapacity(value.length)
     const bytes = Buffer.byteLength(value)
     if (bytes > value.length && LONE_SURROGATE.test(value))

@@ -66,25 +66,6 @@ export class Writer {
     this.#at += value.length
   }
 
-  /**
-   * Fast path for short ASCII strings that avoids a native call. Returns false without writing if
-   * the string is too long or not ASCII.
-   */
-  trySimpleText(value: string): boolean {
-    const { length } = value
-    if (length >= ONE_BYTE) return false
-    const chunk = this.#reserve(1 + length)
-    const start = this.#at + 1
-    for (let at = 0; at < length; at++) {
-      const code = value.charCodeAt(at)
-      if (code > 0x7f) return false
-      chunk[start + at] = code
-    }
-    chunk[this.#at] = MAJOR.text | length
-    this.#at = start + length
-    return true
-  }
-
   text(value: string, bytes: number): void {
     this.head(MAJOR.text, bytes)
     const chunk = this.#reserve(bytes)
