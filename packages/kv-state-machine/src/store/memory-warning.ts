@@ -13,13 +13,6 @@ const MIN_BYTES = 16 * MIB
 /** The limit can change, but reading it takes system calls. */
 const CHECK_STEP_BYTES = 4 * MIB
 
-interface Host {
-  readonly process: {
-    constrainedMemory(): number | undefined
-    getBuiltinModule(name: 'node:os'): { totalmem(): number }
-  }
-}
-
 /** Covers all stores, because a process may run thousands of groups. */
 const usage = { bytes: 0, checkedBytes: 0, warnedBytes: 0 }
 
@@ -62,7 +55,6 @@ function check(report: SafeWarn): void {
 function memoryLimit(): number {
   try {
     // No import, so that this package can be bundled for a browser.
-    const { process } = globalThis as unknown as Host
     const machineBytes = process.getBuiltinModule('node:os').totalmem()
     return Math.min(process.constrainedMemory() || Infinity, machineBytes)
   } catch {
