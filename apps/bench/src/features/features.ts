@@ -36,7 +36,12 @@ async function repeat(count: number, inFlight: number, call: (at: number) => Pro
   await Promise.all(list(inFlight, lane))
 }
 
-export function fill(kv: RunningKvStore, count: number, prefix?: string, lease?: bigint) {
+export function fill(
+  kv: RunningKvStore,
+  count: number,
+  prefix?: string,
+  lease?: bigint,
+): Promise<void> {
   const put = (at: number) => ({ put: keyOf(at, prefix), value: VALUE, lease })
   return repeat(count / TXN_OPERATIONS, 2, (txn) =>
     kv.txn({ success: list(TXN_OPERATIONS, (at) => put(txn * TXN_OPERATIONS + at)) }),

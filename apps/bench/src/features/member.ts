@@ -14,7 +14,7 @@ import { startMeter } from './meter.ts'
 
 export interface Setup {
   readonly state: 'memory' | 'disk'
-  readonly transport: keyof typeof TRANSPORTS
+  readonly transport: 'tcp' | 'grpc'
   readonly directory: string
   readonly size: number
   /** The first member is the leader. */
