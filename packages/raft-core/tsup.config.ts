@@ -2,6 +2,7 @@ import { library } from '@coracle/tooling-tsup'
 
 export default library({
   index: 'src/index.ts',
+  internal: 'src/internal.ts',
   protocol: 'src/protocol/index.ts',
   codec: 'src/codec/index.ts',
   checks: 'src/checks.ts',
@@ -9,5 +10,4 @@ export default library({
   transport: 'src/transport/index.ts',
   groups: 'src/group-host/index.ts',
   conformance: 'src/conformance/index.ts',
-  internal: 'src/internal.ts',
 })

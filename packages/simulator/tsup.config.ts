@@ -2,6 +2,6 @@ import { library } from '@coracle/tooling-tsup'
 
 export default library({
   index: 'src/index.ts',
-  'scenario/index': 'src/scenario/index.ts',
   world: 'src/world.ts',
+  'scenario/index': 'src/scenario/index.ts',
 })

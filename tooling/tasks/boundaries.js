@@ -1,15 +1,15 @@
 /**
- * Enforces import boundaries between packages and directories, raft-core's public API, and the rules
+ * Enforces import boundaries between packages and directories, the libraries' exports, and the rules
  * for multiple package instances.
  */
 import { existsSync, readdirSync } from 'node:fs'
 import { basename } from 'node:path'
 import { findCopyHazards } from './copies.js'
 import { exemptionsOf } from './copy-exemptions.js'
-import { findInternalExports } from './exports.js'
 import { findWrongImports } from './imports.js'
 import { findWrongArrows } from './layers.js'
 import { libraries } from './libraries.js'
+import { findWrongExports } from './public-exports.js'
 
 const sources = ['packages', 'apps']
   .flatMap((group) => readdirSync(group).map((name) => `${group}/${name}/src`))
@@ -18,7 +18,7 @@ const libraryNames = libraries().map(({ folder }) => basename(folder))
 const wrong = [
   ...findWrongArrows('.'),
   ...(await findWrongImports(process.cwd(), sources)),
-  ...findInternalExports('packages/raft-core/src'),
+  ...findWrongExports(process.cwd()),
   ...findCopyHazards('packages', libraryNames, exemptionsOf),
 ]
 for (const line of wrong) console.error(line)

@@ -48,11 +48,14 @@ const ORDERS = {
   ],
 }
 
-/** These files give access to the Raft state. The entry point is among them, because it exports `stateOf`. */
+/** These files give access to the Raft state. `internal.ts` is among them, because it exports `stateOf`. */
 const PROTOCOL_STATE = {
   name: 'only the protocol may access its state: add a query to Raft',
-  from: { path: '^packages/raft-core/src/', pathNot: '^packages/raft-core/src/protocol/' },
-  to: { path: String.raw`^packages/raft-core/src/protocol/(index|inspect|state)\.ts$` },
+  from: {
+    path: '^packages/raft-core/src/',
+    pathNot: String.raw`^packages/raft-core/src/(protocol/|internal\.ts$)`,
+  },
+  to: { path: String.raw`^packages/raft-core/src/(internal|protocol/(inspect|state))\.ts$` },
 }
 
 /**
@@ -124,7 +127,7 @@ function toArrows(modules) {
   const imported = new Set(modules.flatMap((each) => each.dependencies.map((to) => to.resolved)))
   for (const { source, dependencies } of modules) {
     // Entry points may import from any directory.
-    if (source.endsWith('/index.ts') && !imported.has(source)) continue
+    if (/\/(index|internal)\.ts$/.test(source) && !imported.has(source)) continue
     for (const { resolved } of dependencies) {
       const paths = [source.split('/'), resolved.split('/')]
       const depth = paths[0].findIndex((name, at) => name !== paths[1][at]) + 1

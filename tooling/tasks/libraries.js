@@ -1,7 +1,8 @@
 /** Lists published packages. Paths are relative to the workspace `root`. */
-import { readFileSync } from 'node:fs'
-import { join } from 'node:path'
 import { readPackage, workspacePackages } from '@coracle/tooling-vitest/workspace'
+
+/** The entry point that is only for other Coracle packages. */
+export const INTERNAL = './internal'
 
 /** Returns the directory and manifest of each public library. */
 export function libraries(root = '.') {
@@ -16,10 +17,7 @@ export function publicPackages(root = '.') {
   return new Map(packages.map((each) => [each.manifest.name, each]))
 }
 
-/** Returns a library's `exports` entries, excluding internal entry points. */
-export function publicExports({ folder, manifest }, root = '.') {
-  return Object.entries(manifest.exports).filter(([, conditions]) => {
-    const source = readFileSync(join(root, folder, conditions['@coracle/source']), 'utf8')
-    return !/@internal\s+\* @packageDocumentation/.test(source)
-  })
+/** Returns a library's `exports` entries, except for the internal one. */
+export function publicExports(manifest) {
+  return Object.entries(manifest.exports).filter(([path]) => path !== INTERNAL)
 }

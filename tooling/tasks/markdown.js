@@ -12,6 +12,14 @@ export function linksOf(page) {
 }
 
 /**
+ * Returns the contents of the code spans outside fenced blocks.
+ * @param {string} page
+ */
+export function findInlineCode(page) {
+  return [...withoutBlocks(page).matchAll(/`([^`\n]+)`/g)].map(([, code = '']) => code)
+}
+
+/**
  * Returns a heading's GitHub-style anchor, so that links work both on GitHub and on the site.
  * @param {string} heading
  */

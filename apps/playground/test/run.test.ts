@@ -1,6 +1,6 @@
 import { existsSync, readFileSync } from 'node:fs'
 import { runScenario } from '@coracle/simulator'
-import { createRandom } from '@coracle/simulator/world'
+import { createRandom } from '@coracle/simulator/internal'
 import { scaled } from '@coracle/tooling-vitest/long'
 import { describe, expect, test } from 'vitest'
 import { explainBlockedStart } from '../src/explain/first-start.ts'

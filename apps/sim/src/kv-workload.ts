@@ -12,7 +12,8 @@ import {
   type RangeResult,
 } from '@coracle/kv-state-machine'
 import type { Command, LogIndex, StateMachine } from '@coracle/raft-core'
-import { drawKeyValue, type TestedMachine, type Workload } from '@coracle/simulator'
+import type { TestedMachine, Workload } from '@coracle/simulator'
+import { drawKeyValue } from '@coracle/simulator/internal'
 
 const encoder = new TextEncoder()
 const decoder = new TextDecoder()

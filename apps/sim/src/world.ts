@@ -1,5 +1,5 @@
 import type { Violation } from '@coracle/simulator'
-import { Coverage, Fingerprint, Trace, VirtualClock } from '@coracle/simulator/world'
+import { Coverage, Fingerprint, Trace, VirtualClock } from '@coracle/simulator/internal'
 import type { Report } from './report.ts'
 
 /** Default time limit for `eventually()`, in election timeouts. */

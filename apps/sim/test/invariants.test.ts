@@ -1,4 +1,4 @@
-import { createRandom } from '@coracle/simulator/world'
+import { createRandom } from '@coracle/simulator/internal'
 import { expect, test } from 'vitest'
 import { SimulatedHost } from '../src/harness/host.ts'
 import { Invariants, type Service } from '../src/harness/invariants.ts'

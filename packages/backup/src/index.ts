@@ -5,13 +5,10 @@
  * @packageDocumentation
  */
 export type { ArchiveOptions } from './archive/open.ts'
-export type { Platform } from './archive/platform.ts'
 export { BackupError, type BackupErrorCode, type Moment } from './base/error.ts'
-export { readRange, spool } from './base/spool.ts'
 export type { ApplyOptions } from './put-back/apply.ts'
 export { planPutBack, type PutBack, type PutBackOptions } from './put-back/plan.ts'
 export type { AffectedSchedule } from './put-back/schedules.ts'
-export { skipTo, toFirstContents } from './restore/first-contents.ts'
 export {
   type ArchiveReport,
   listBackups,
@@ -23,4 +20,4 @@ export { type BackupState, type BumpOptions, openBackup } from './restore/open-s
 export type { MomentOptions, SourceOptions } from './restore/target.ts'
 export type { BackupOptions } from './run/options.ts'
 export { requestFullBackup } from './run/request-full.ts'
-export { prepareBackup, type RunningBackup, startBackup } from './run/start.ts'
+export { type RunningBackup, startBackup } from './run/start.ts'

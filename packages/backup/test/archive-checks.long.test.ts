@@ -2,7 +2,7 @@
 import { readFile, rm, truncate, writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import { gunzipSync, gzipSync } from 'node:zlib'
-import { BACKUP_KEYS } from '@coracle/etcd-protocol'
+import { BACKUP_KEYS } from '@coracle/etcd-protocol/internal'
 import { expect, onTestFinished, test } from 'vitest'
 import { type ArchiveFile, formatTimeline } from '../src/archive/names.ts'
 import { openArchive } from '../src/archive/open.ts'

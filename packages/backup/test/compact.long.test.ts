@@ -1,9 +1,11 @@
 import { buffer } from 'node:stream/consumers'
-import { encodeSnapshot, type KvContents, kvStateMachine } from '@coracle/kv-state-machine'
+import { type KvContents, kvStateMachine } from '@coracle/kv-state-machine'
+import { encodeSnapshot } from '@coracle/kv-state-machine/internal'
 import { collectGarbage } from '@coracle/tooling-test-support'
 import { expect, test } from 'vitest'
-import { openBackup, toFirstContents } from '../src/index.ts'
+import { openBackup } from '../src/index.ts'
 import { dropCompacted } from '../src/restore/compact.ts'
+import { toFirstContents } from '../src/restore/first-contents.ts'
 import { listPairs, newBackedUp, saved } from './support.ts'
 
 async function load(contents: KvContents): Promise<readonly string[]> {

@@ -1,7 +1,7 @@
 import { rm } from 'node:fs/promises'
 import { join } from 'node:path'
 import type { EtcdClient } from '@coracle/etcd-client'
-import { BACKUP_KEYS } from '@coracle/etcd-protocol'
+import { BACKUP_KEYS } from '@coracle/etcd-protocol/internal'
 import type { LogEvent } from '@coracle/raft-core/log'
 import { until } from '@coracle/tooling-test-support'
 import { expect, onTestFinished, test, vi } from 'vitest'

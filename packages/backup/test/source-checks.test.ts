@@ -1,6 +1,7 @@
 /** The agent's checks of the responses that it receives from the cluster. */
 import { ClientError, Code, type EtcdClient } from '@coracle/etcd-client'
-import { fromBigInt, UNKNOWN_CLUSTER_ID } from '@coracle/etcd-protocol'
+import { fromBigInt } from '@coracle/etcd-protocol'
+import { UNKNOWN_CLUSTER_ID } from '@coracle/etcd-protocol/internal'
 import { expect, test, vi } from 'vitest'
 import { openArchive } from '../src/archive/open.ts'
 import { CompactedError, RevisionQueue } from '../src/follow/revisions.ts'

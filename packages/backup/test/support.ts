@@ -4,14 +4,14 @@ import { tmpdir } from 'node:os'
 import { join, sep } from 'node:path'
 import { type EmbeddedServer, memberId, nodeIdOf, startServer } from '@coracle/etcd-api'
 import type { EtcdClient } from '@coracle/etcd-client'
-import { BACKUP_KEYS, type BackupStatus, parseBackupStatus } from '@coracle/etcd-protocol'
+import { BACKUP_KEYS, type BackupStatus, parseBackupStatus } from '@coracle/etcd-protocol/internal'
 import {
-  encodeSnapshot,
   type KeyValue,
   type KvContents,
   type KvStateMachine,
   kvStateMachine,
 } from '@coracle/kv-state-machine'
+import { encodeSnapshot } from '@coracle/kv-state-machine/internal'
 import { bootstrapMembership } from '@coracle/raft-core'
 import { fileStorage } from '@coracle/storage-file'
 import { eventually, until } from '@coracle/tooling-test-support'

@@ -4,7 +4,6 @@
  * @packageDocumentation
  */
 export { BoltFileError } from './error.ts'
-export { isBoltFile } from './format.ts'
 export type { BoltSource } from './pages.ts'
 export {
   type BoltBucket,

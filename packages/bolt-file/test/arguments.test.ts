@@ -1,12 +1,6 @@
 import { expect, test } from 'vitest'
-import {
-  boltMeter,
-  boltWriter,
-  type BoltWriter,
-  checkBolt,
-  isBoltFile,
-  openBolt,
-} from '../src/index.ts'
+import { isBoltFile } from '../src/format.ts'
+import { boltMeter, boltWriter, type BoltWriter, checkBolt, openBolt } from '../src/index.ts'
 import { readAll, sourceOf } from './memory-file.ts'
 
 const one = Uint8Array.of(1)

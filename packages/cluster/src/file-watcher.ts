@@ -1,12 +1,7 @@
-/**
- * Detects certificate file renewals. Shared with the server package.
- *
- * @internal
- * @packageDocumentation
- */
+/** Detects certificate file renewals. */
 import { stat } from 'node:fs/promises'
 
-export interface ReloadOptions {
+interface ReloadOptions {
   /** Reloads the files. If the call fails, the watcher retries at every poll. */
   readonly reload: () => Promise<void>
   /** Called when a reload fails, at most once per change to the files. */

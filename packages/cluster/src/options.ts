@@ -13,12 +13,11 @@ import {
   checkObject,
   checkOptional,
   checkString,
-  describeUnknownOption,
   omitUndefined,
 } from '@coracle/raft-core/checks'
-import type { DiskSpace } from '@coracle/storage-file'
-import { resolveNumbers } from '@coracle/raft-core/transport'
-import { consoleLog, guardLog, type Log } from '@coracle/raft-core/log'
+import { describeUnknownOption, guardLog, resolveNumbers } from '@coracle/raft-core/internal'
+import { consoleLog, type Log } from '@coracle/raft-core/log'
+import type { DiskSpace } from '@coracle/storage-file/internal'
 import type { SocketOptions } from './network/sockets.ts'
 import type { Network } from './network/network.ts'
 import { name as nonEmpty, optional } from './shape.ts'

@@ -1,7 +1,12 @@
 import type { AllowUndefined } from '@coracle/raft-core'
-import { checkObject, copyOptions } from '@coracle/raft-core/checks'
-import { rejectionOf, warnUnknownCallOptions } from '@coracle/raft-core/internal'
-import { consoleLog, guardLog } from '@coracle/raft-core/log'
+import { checkObject } from '@coracle/raft-core/checks'
+import {
+  copyOptions,
+  guardLog,
+  rejectionOf,
+  warnUnknownCallOptions,
+} from '@coracle/raft-core/internal'
+import { consoleLog } from '@coracle/raft-core/log'
 import type { Member } from './member/member.ts'
 import { isRemoval } from './member/shutdown.ts'
 import { startInThisThread } from './member/start-member.ts'

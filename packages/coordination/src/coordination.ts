@@ -1,5 +1,5 @@
 import type { Condition, EtcdClient } from '@coracle/etcd-client'
-import { checkType, copyOptions } from '@coracle/etcd-client/carrier'
+import { checkType, copyOptions } from '@coracle/etcd-client/internal'
 import type { Holder } from './grant.ts'
 import { lead } from './lead.ts'
 import { type Leader, readLeader } from './leader.ts'

@@ -6,7 +6,7 @@
  * adds a key that other waiters must scan.
  */
 import { ClientError, Code } from '@coracle/etcd-client'
-import { detached, onAbort } from '@coracle/etcd-client/carrier'
+import { detached, onAbort } from '@coracle/etcd-client/internal'
 import type { Lock } from './options.ts'
 import type { Store } from './store.ts'
 import { isStoreOutage } from './waiting.ts'

@@ -1,6 +1,6 @@
 /** Acquires a lock, and holds it while a callback runs. */
 import { Code } from '@coracle/etcd-client'
-import { AbortScope } from '@coracle/etcd-client/carrier'
+import { AbortScope } from '@coracle/etcd-client/internal'
 import { type Holder, LockLostError } from './grant.ts'
 import { requestInOrder, isRequested } from './local-queue.ts'
 import type { LeadOptions, Lock } from './options.ts'

@@ -7,7 +7,7 @@ import {
   emitWarning,
   omitUndefined,
   warnOfError,
-} from '@coracle/etcd-client/carrier'
+} from '@coracle/etcd-client/internal'
 import { type LocalStore, type Store, toStore } from './store.ts'
 
 export interface CoordinationOptions {

@@ -4,7 +4,7 @@
  */
 import { setMaxListeners } from 'node:events'
 import { Code } from '@coracle/etcd-client'
-import { AbortScope } from '@coracle/etcd-client/carrier'
+import { AbortScope } from '@coracle/etcd-client/internal'
 import { type Grant, LockLostError } from './grant.ts'
 import type { Lock } from './options.ts'
 import type { Pair, StoreLease } from './store.ts'

@@ -5,7 +5,7 @@ import {
   checkType,
   isClientShutdown,
   omitUndefined,
-} from '@coracle/etcd-client/carrier'
+} from '@coracle/etcd-client/internal'
 import { checkOptions, type Lock, type RegisterOptions, settingsOf } from './options.ts'
 import { SHORT_RELEASE_MS, waitForDeletion } from './queue-entry.ts'
 import type { LocalStore, StoreLease } from './store.ts'

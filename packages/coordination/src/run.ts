@@ -1,5 +1,5 @@
 /** Runs a scheduled job once and determines whether it completed. */
-import { AbortScope } from '@coracle/etcd-client/carrier'
+import { AbortScope } from '@coracle/etcd-client/internal'
 import type { Grant } from './grant.ts'
 import type { Lock } from './options.ts'
 import type { NextRunAfter } from './ticks.ts'

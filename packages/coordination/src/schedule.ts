@@ -1,5 +1,5 @@
 /** Scheduled jobs, run by the elected leader. */
-import { checkType } from '@coracle/etcd-client/carrier'
+import { checkType } from '@coracle/etcd-client/internal'
 import { Cursor } from './cursor.ts'
 import type { Grant } from './grant.ts'
 import { lead } from './lead.ts'

@@ -6,7 +6,7 @@ import type {
   EtcdClient,
   Pair as ClientPair,
 } from '@coracle/etcd-client'
-import { ENVIRONMENT, type Environment } from '@coracle/etcd-client/carrier'
+import { type Environment, ENVIRONMENT } from '@coracle/etcd-client/internal'
 
 export type Pair = Pick<
   ClientPair,

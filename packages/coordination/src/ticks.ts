@@ -1,6 +1,6 @@
 /** Computes a schedule's run times, in milliseconds since the epoch. */
 import { crc32 } from 'node:zlib'
-import { checkType } from '@coracle/etcd-client/carrier'
+import { checkType } from '@coracle/etcd-client/internal'
 import { Cron } from 'croner'
 
 /** A job's schedule, defined by a cron expression or a custom function. */

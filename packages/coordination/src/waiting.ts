@@ -6,7 +6,7 @@ import {
   isFull,
   isOutage,
   onAbort,
-} from '@coracle/etcd-client/carrier'
+} from '@coracle/etcd-client/internal'
 import { MAX_SKEW_MS } from './step.ts'
 
 /**

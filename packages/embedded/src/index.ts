@@ -6,8 +6,6 @@
 export { BackupError, type Moment } from '@coracle/backup'
 export { saveBackup } from '@coracle/cluster'
 export type { EmbeddedBackupOptions } from './backups/continuous.ts'
-export { type BackupFile, openBackupFile } from './backups/file.ts'
-export { Forwarding } from './forwarding.ts'
 export type { MetricsSource } from './metrics.ts'
 export {
   recoverEmbedded,

@@ -1,7 +1,8 @@
 /** Combines server, cluster and application metrics into a single Prometheus response. */
 import type { Log } from '@coracle/cluster'
-import { type EtcdMetrics, etcdMetrics, formatAllMetrics } from '@coracle/etcd-api'
-import { mergeMetrics } from '@coracle/etcd-protocol/metrics'
+import { type EtcdMetrics, etcdMetrics } from '@coracle/etcd-api'
+import { formatAllMetrics } from '@coracle/etcd-api/internal'
+import { mergeMetrics } from '@coracle/etcd-protocol/internal'
 import type { Environment } from '@coracle/raft-core'
 import { runAfter } from '@coracle/raft-core/internal'
 import { checkFunction, checkString } from '@coracle/raft-core/checks'

@@ -1,27 +1,20 @@
 /** Offline restore and recovery of a member's data directory. */
-import {
-  type BackupState,
-  type MomentOptions,
-  openBackup,
-  spool,
-  toFirstContents,
-} from '@coracle/backup'
+import { type BackupState, type MomentOptions, openBackup } from '@coracle/backup'
+import { spool, toFirstContents } from '@coracle/backup/internal'
 import {
   type BackupInfo,
   type BackupSource,
-  checkEmpty,
   recoverMember,
   type RecoverOptions,
   type RestoreOptions,
-  restoreSnapshot,
-  unpackBackup,
 } from '@coracle/cluster'
+import { checkEmpty, restoreSnapshot, unpackBackup } from '@coracle/cluster/internal'
+import { bumpRevision as bumpKvRevision, type KvContents } from '@coracle/kv-state-machine'
 import {
-  bumpRevision as bumpKvRevision,
+  encodeCheckedTerm,
   encodeSnapshot,
-  type KvContents,
-} from '@coracle/kv-state-machine'
-import { encodeCheckedTerm, raiseRevision } from '@coracle/kv-state-machine/maintenance'
+  raiseRevision,
+} from '@coracle/kv-state-machine/internal'
 import { type FirstCommands, type Recovery, systemEnvironment } from '@coracle/raft-core'
 import { checkBumps } from '@coracle/raft-core/internal'
 import { checkObject } from '@coracle/raft-core/checks'

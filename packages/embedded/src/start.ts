@@ -8,18 +8,12 @@ import {
   type ClusterOptions,
   consoleLog,
   formatMetrics,
-  guardLog,
-  loggedDiskSpace,
-  MEMBER_OPTIONS,
   type Member,
   startMember,
 } from '@coracle/cluster'
-import {
-  type ClusteredServer,
-  type EtcdServerOptions,
-  LIMIT_NAMES,
-  startClusteredServer,
-} from '@coracle/etcd-api'
+import { loggedDiskSpace, MEMBER_OPTIONS } from '@coracle/cluster/internal'
+import type { ClusteredServer, EtcdServerOptions } from '@coracle/etcd-api'
+import { LIMIT_NAMES, startClusteredServer } from '@coracle/etcd-api/internal'
 import type { KvResult } from '@coracle/kv-state-machine'
 import {
   type AllowUndefined,
@@ -27,13 +21,8 @@ import {
   systemEnvironment,
   type Waiting,
 } from '@coracle/raft-core'
-import {
-  checkArray,
-  checkObject,
-  checkOptional,
-  copyOptions,
-  omitUndefined,
-} from '@coracle/raft-core/checks'
+import { checkArray, checkObject, checkOptional, omitUndefined } from '@coracle/raft-core/checks'
+import { copyOptions, guardLog } from '@coracle/raft-core/internal'
 import manifest from '../package.json' with { type: 'json' }
 import { type EmbeddedBackupOptions, prepareBackupAgent } from './backups/continuous.ts'
 import { resolveLocation } from './directory.ts'

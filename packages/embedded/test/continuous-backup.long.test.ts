@@ -1,6 +1,6 @@
 import { join } from 'node:path'
 import { listBackups } from '@coracle/backup'
-import { BACKUP_KEYS } from '@coracle/etcd-protocol'
+import { BACKUP_KEYS } from '@coracle/etcd-protocol/internal'
 import { eventually, freeAddresses, REAL_TICKS, until } from '@coracle/tooling-test-support'
 import { expect, test } from 'vitest'
 import { type Embedded, recoverEmbedded, restoreEmbeddedAt, startEmbedded } from '../src/index.ts'

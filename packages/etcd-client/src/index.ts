@@ -5,13 +5,7 @@
  */
 export { Code, recognizeCopies } from '@coracle/etcd-protocol'
 export type { Access, Auth, Permission, Roles, Users } from './admin/auth.ts'
-export {
-  type Alarm,
-  type Alarms,
-  type Maintenance,
-  type Status,
-  verifySnapshot,
-} from './admin/maintenance.ts'
+export type { Alarm, Alarms, Maintenance, Status } from './admin/maintenance.ts'
 export type {
   AddMemberOptions,
   ListMembersOptions,
@@ -23,7 +17,7 @@ export { ClientError, type Outcome } from './call/client-error.ts'
 export type { CallOptions, ClientEvent, ClientOptions, User } from './call/options.ts'
 export type { DuplexStream, RawCalls } from './call/raw.ts'
 export type { EtcdClient } from './client.ts'
-export { type Bytes, type Interval, intervalOf, type Keys } from './kv/keys.ts'
+export type { Bytes, Keys } from './kv/keys.ts'
 export type {
   CompactOptions,
   DeleteOptions,
@@ -47,7 +41,6 @@ export type { Lease } from './lease/keep-alive.ts'
 export type { GrantedLease, LeaseInfo, Leases } from './lease/leases.ts'
 export { etcdClient, type EtcdClientOptions } from './etcd-client.ts'
 export type { ClientTls, NetworkOptions } from './network/options.ts'
-export { checkHostName, trustAuthorities } from './network/trust.ts'
 export type { WatchBatch, WatchedEvent } from './watch/cursor.ts'
 export type { Mirror, MirrorOptions } from './watch/mirror.ts'
 export type { WatchOptions } from './watch/watch.ts'

@@ -1,7 +1,8 @@
 /** Invalid arguments from untyped callers are rejected before any request is sent. */
 import { runInNewContext } from 'node:vm'
 import { expect, test } from 'vitest'
-import { type EtcdClient, etcdClient, intervalOf } from '../src/index.ts'
+import { type EtcdClient, etcdClient } from '../src/index.ts'
+import { intervalOf } from '../src/kv/keys.ts'
 import { parseEndpoint } from '../src/network/endpoint.ts'
 import { scripted } from './scripted.ts'
 

@@ -1,10 +1,11 @@
 /** Shared client resources must not inherit a caller's `AsyncLocalStorage` context. */
 import { AsyncLocalStorage } from 'node:async_hooks'
-import { complete } from '@coracle/etcd-protocol'
 import { noLeader } from '@coracle/etcd-protocol/errors'
+import { complete } from '@coracle/etcd-protocol/internal'
 import { expect, test } from 'vitest'
+import type { Connection } from '../src/call/carrier.ts'
 import { systemEnvironment } from '../src/call/environment.ts'
-import { type CarriedClientOptions, clientOver, type Connection } from '../src/carrier.ts'
+import { type CarriedClientOptions, clientOver } from '../src/client.ts'
 import { etcdClient } from '../src/index.ts'
 import { scripted } from './scripted.ts'
 

@@ -1,7 +1,7 @@
 import { getEventListeners } from 'node:events'
 import * as errors from '@coracle/etcd-protocol/errors'
 import { describe, expect, test, vi } from 'vitest'
-import { NotSentError } from '../src/carrier.ts'
+import { NotSentError } from '../src/call/carrier.ts'
 import { Code, type EtcdClient } from '../src/index.ts'
 import { scripted, settled } from './scripted.ts'
 

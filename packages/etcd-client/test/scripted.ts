@@ -1,7 +1,9 @@
 /** A client with a scripted transport and fake timers. */
-import { complete } from '@coracle/etcd-protocol'
+import { complete } from '@coracle/etcd-protocol/internal'
 import { onTestFinished, vi } from 'vitest'
-import { clientOver, type Connection, type Metadata, type Method } from '../src/carrier.ts'
+import type { Connection, Metadata } from '../src/call/carrier.ts'
+import type { Method } from '../src/call/methods.ts'
+import { clientOver } from '../src/client.ts'
 import type { ClientOptions, EtcdClient } from '../src/index.ts'
 
 export interface SeenCall {

@@ -4,16 +4,8 @@
  *
  * @packageDocumentation
  */
-export {
-  BACKUP_KEYS,
-  type BackupStatus,
-  measureBackupAge,
-  parseBackupStatus,
-} from './backup-status.ts'
-export { UNKNOWN_CLUSTER_ID } from './cluster-id.ts'
 export { Code } from './code.ts'
 export { recognizeCopies } from './package-instances.ts'
-export { type Freeze, freezeId, freezeOf } from './freeze.ts'
 export { FILES, MESSAGES, METHODS } from './generated/tables.ts'
 export type { Init } from './init.ts'
 export type { RequestOf, ResponseOf } from './schema.ts'
@@ -25,18 +17,12 @@ export {
   toSafeInteger,
   toUnsigned,
 } from './int64.ts'
-export { escaped, formatKey, hexEscaped } from './key-text.ts'
-export type { EnumSchema, FieldSchema, FileSchema, MethodSchema } from './schema-types.ts'
+export type { FieldSchema, FileSchema, MethodSchema } from './schema-types.ts'
 export {
   type Codec,
   codecNamed,
   codecOf,
   codecsOf,
-  complete,
-  emptyMessage,
-  enumOf,
   fieldNumber,
-  fieldsOf,
   type MethodCodecs,
 } from './schema.ts'
-export { CLOSED_CATALOG, TablesLayout } from './tables-layout.ts'

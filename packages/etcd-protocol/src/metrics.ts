@@ -2,9 +2,6 @@
  * Formats and merges metrics in the Prometheus text format, without any dependencies. The server
  * also uses prom-client, but that library cannot render synchronously or merge text from other
  * sources.
- *
- * @internal
- * @packageDocumentation
  */
 
 export type Labels = Readonly<Record<string, string>>

@@ -1,5 +1,5 @@
 import { expect, onTestFinished, test, vi } from 'vitest'
-import { formatKey } from '../src/index.ts'
+import { formatKey } from '../src/key-text.ts'
 
 test.each([
   ['a"\\', String.raw`a"\\`],

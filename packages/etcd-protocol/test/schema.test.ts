@@ -1,5 +1,6 @@
 import { expect, test } from 'vitest'
-import { codecNamed, codecsOf, complete, fromBigInt, toBigInt, toUnsigned } from '../src/index.ts'
+import { codecNamed, codecsOf, fromBigInt, toBigInt, toUnsigned } from '../src/index.ts'
+import { complete } from '../src/schema.ts'
 
 const { requests } = codecsOf('etcdserverpb.KV/Put')
 

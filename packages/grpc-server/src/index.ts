@@ -5,10 +5,8 @@
  * @packageDocumentation
  */
 export { grpcServer, type GrpcServer } from './server.ts'
-export { findCommonName, type Identity } from './identity.ts'
-export { identifyCaller } from './stream/http-request.ts'
 export type { GrpcLimits, GrpcServerOptions } from './options.ts'
 export type { Call, DuplexCall, Handler, Receiver, ServerStreamCall } from './grpc/call.ts'
 export type { LongMessage, OutgoingMessage } from './grpc/outgoing-message.ts'
 export type { HttpHandler, HttpRequest, HttpResponse } from './stream/http-exchange.ts'
-export { Code, GrpcError, type Status } from './grpc/status.ts'
+export { Code, type Status } from './grpc/status.ts'

@@ -3,9 +3,13 @@ import type { X509Certificate } from 'node:crypto'
 import type { Socket } from 'node:net'
 import type { TlsOptions, TLSSocket } from 'node:tls'
 import { types } from 'node:util'
-import { copyOptions, warnUnknownOptions } from '@coracle/raft-core/checks'
-import { capDelay } from '@coracle/raft-core/internal'
-import { copyTlsOptions, warnUnknownTlsOptions } from '@coracle/raft-core/transport'
+import { warnUnknownOptions } from '@coracle/raft-core/checks'
+import {
+  capDelay,
+  copyOptions,
+  copyTlsOptions,
+  warnUnknownTlsOptions,
+} from '@coracle/raft-core/internal'
 import { checkFunction, checkStatus } from './grpc/arguments.ts'
 import type { Handler } from './grpc/call.ts'
 import type { Status } from './grpc/status.ts'

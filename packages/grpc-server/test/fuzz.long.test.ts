@@ -4,8 +4,9 @@ import * as fc from 'fast-check'
 import { afterAll, describe, expect, test } from 'vitest'
 import { FrameReader, FrameType, Http2Error } from '../src/http2/frames.ts'
 import { HpackDecoder } from '../src/hpack/hpack-decoder.ts'
-import { type DuplexCall, GrpcError, grpcServer } from '../src/index.ts'
+import { type DuplexCall, grpcServer } from '../src/index.ts'
 import { MessageReader } from '../src/grpc/message-reader.ts'
+import { GrpcError } from '../src/grpc/status.ts'
 import {
   block,
   data,

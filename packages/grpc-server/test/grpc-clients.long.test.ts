@@ -8,7 +8,8 @@ import {
   type ServiceError,
 } from '@grpc/grpc-js'
 import { afterAll, beforeAll, describe, expect, onTestFinished, test, vi } from 'vitest'
-import { Code, type DuplexCall, GrpcError, type GrpcServer, grpcServer } from '../src/index.ts'
+import { GrpcError } from '../src/grpc/status.ts'
+import { Code, type DuplexCall, type GrpcServer, grpcServer } from '../src/index.ts'
 
 const identity = (bytes: Uint8Array): Buffer => Buffer.from(bytes)
 const bytes = (text: string): Uint8Array => new TextEncoder().encode(text)

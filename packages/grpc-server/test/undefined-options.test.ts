@@ -1,7 +1,7 @@
 import { once } from 'node:events'
 import tls from 'node:tls'
+import type { NodeTlsOption } from '@coracle/raft-core/internal'
 import { certify } from '@coracle/tooling-test-support/certificates'
-import type { NodeTlsOption } from '@coracle/raft-core/transport'
 import { inherited, withUndefined } from '@coracle/tooling-test-support/options'
 import { expect, expectTypeOf, onTestFinished, test } from 'vitest'
 import { grpcServer } from '../src/index.ts'

@@ -1,14 +1,13 @@
 import { memoryStateFiles } from '@coracle/raft-core'
 import { expect, test } from 'vitest'
+import { crc32c } from '../src/bytes/crc32c.ts'
+import { identityOf, ownCommand } from '../src/commands/command-codec.ts'
 import {
   attributeCommand,
-  crc32c,
   decodeCommand,
   durableKvStateMachine,
   encodeCommand,
-  identityOf,
   kvStateMachine,
-  ownCommand,
 } from '../src/index.ts'
 
 const key = Uint8Array.of(1)

@@ -1,7 +1,8 @@
 /** Shared background work must not inherit any caller's `AsyncLocalStorage` context. */
 import { AsyncLocalStorage } from 'node:async_hooks'
 import { expect, test } from 'vitest'
-import { kvStateMachine, taskScheduler } from '../src/index.ts'
+import { kvStateMachine } from '../src/index.ts'
+import { taskScheduler } from '../src/tasks/scheduler.ts'
 import { loop, open, SlowFiles, until } from './on-disk.ts'
 import { applyPut } from './requests.ts'
 import { watch, watchRequest } from './watchers.ts'

@@ -2,12 +2,12 @@ import { CodecError } from '@coracle/raft-core/codec'
 import { LONG } from '@coracle/tooling-vitest/long'
 import * as fc from 'fast-check'
 import { describe, expect, test } from 'vitest'
+import { identityOf } from '../src/commands/command-codec.ts'
 import {
   attributeCommand,
   type AuthRequest,
   decodeCommand,
   encodeCommand,
-  identityOf,
   type KvCommand,
   kvStateMachine,
 } from '../src/index.ts'

@@ -1,11 +1,11 @@
 import { LONG } from '@coracle/tooling-vitest/long'
 import { describe, expect, test } from 'vitest'
+import { MAX_TXN_DEPTH } from '../src/commands/arguments.ts'
 import {
   checkDeleteRange,
   checkPut,
   checkRange,
   checkTxn,
-  MAX_TXN_DEPTH,
   type Operation,
   type TxnRequest,
 } from '../src/index.ts'

@@ -1,18 +1,10 @@
 import { expect, test } from 'vitest'
-import {
-  crc32c,
-  encodeFollowCommand,
-  encodeMigrationCommand,
-  FROM_ETCD,
-  isFollowing,
-  isFromEtcd,
-  kvStateMachine,
-  type KvStateMachine,
-  type MemberAttributes,
-  MIGRATION_RECORDS,
-  migrationOf,
-} from '../src/index.ts'
-import { COMPACTION_NOTE_ID } from '../src/maintenance.ts'
+import { crc32c } from '../src/bytes/crc32c.ts'
+import { COMPACTION_NOTE_ID, FROM_ETCD, MIGRATION_RECORDS } from '../src/cluster/record-codec.ts'
+import { kvStateMachine, type KvStateMachine, type MemberAttributes } from '../src/index.ts'
+import { isFromEtcd } from '../src/migration/from-etcd.ts'
+import { encodeFollowCommand, encodeMigrationCommand } from '../src/migration/migration-codec.ts'
+import { isFollowing, migrationOf } from '../src/migration/migration-state.ts'
 import { apply } from './requests.ts'
 
 const MEMBER = { id: 'g', name: 'one', clientUrls: ['http://one'] }

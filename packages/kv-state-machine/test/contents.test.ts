@@ -1,11 +1,11 @@
 import { expect, test } from 'vitest'
 import {
-  encodeSnapshot,
   type KvChange,
   type KvContents,
   kvStateMachine,
   type KvStateMachine,
 } from '../src/index.ts'
+import { encodeSnapshot } from '../src/snapshot/snapshot-codec.ts'
 import { applyCompact, applyDelete, applyPut, bytes, pairs, read } from './requests.ts'
 
 const ALL = ['\0', '\0'] as const

@@ -1,4 +1,4 @@
-import { seededRandom } from '@coracle/raft-core/conformance'
+import { seededRandom } from '@coracle/raft-core/internal'
 import { scaled } from '@coracle/tooling-vitest/long'
 import { expect, test } from 'vitest'
 import { dueQueue } from '../src/maintenance/due-queue.ts'

@@ -1,14 +1,14 @@
 import { RaftError } from '@coracle/raft-core'
 import { describe, expect, test } from 'vitest'
+import { MIGRATION_RECORDS } from '../src/cluster/record-codec.ts'
+import type { KvCommand } from '../src/index.ts'
+import { minLeaseTtl } from '../src/maintenance/lease-expiry.ts'
 import {
   encodeMigrationCommand,
-  type KvCommand,
-  MIGRATION_RECORDS,
-  migrationOf,
   type MigrationReplay,
   type MigrationTransition,
-} from '../src/index.ts'
-import { minLeaseTtl } from '../src/maintenance/lease-expiry.ts'
+} from '../src/migration/migration-codec.ts'
+import { migrationOf } from '../src/migration/migration-state.ts'
 import { fakeCluster, type FakeCluster } from './lease-cluster.ts'
 import { apply, put } from './requests.ts'
 

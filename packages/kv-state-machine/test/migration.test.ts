@@ -1,15 +1,13 @@
 import { expect, test } from 'vitest'
+import { MIGRATION_RECORDS } from '../src/cluster/record-codec.ts'
+import { type KvStateMachine, kvStateMachine } from '../src/index.ts'
 import {
   encodeMigrationCommand,
-  encodeSnapshot,
-  isLeaseHeld,
-  type KvStateMachine,
-  kvStateMachine,
-  MIGRATION_RECORDS,
-  migrationOf,
   type MigrationReplay,
   type MigrationTransition,
-} from '../src/index.ts'
+} from '../src/migration/migration-codec.ts'
+import { isLeaseHeld, migrationOf } from '../src/migration/migration-state.ts'
+import { encodeSnapshot } from '../src/snapshot/snapshot-codec.ts'
 import { apply, applyPut, del, op, pairs, read } from './requests.ts'
 
 function succeeds(machine: KvStateMachine, entries: readonly Uint8Array[]): boolean {

@@ -1,6 +1,7 @@
 import { expect, test } from 'vitest'
-import { type DecodedPair, type KvStateMachine, kvStateMachine } from '../src/index.ts'
+import { type KvStateMachine, kvStateMachine } from '../src/index.ts'
 import { ReadCache } from '../src/kv/read-cache.ts'
+import type { DecodedPair } from '../src/kv/text-lookup.ts'
 import { loop, metaAt, open, signal, SlowFiles } from './on-disk.ts'
 import { applyCompact, applyDelete, applyPut } from './requests.ts'
 

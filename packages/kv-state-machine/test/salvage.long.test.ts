@@ -4,12 +4,12 @@ import { expect, test } from 'vitest'
 import {
   durableKvStateMachine,
   encodeCommand,
-  encodeSnapshot,
   type KvCommand,
   kvStateMachine,
   type SalvagedLog,
   salvageKvState,
 } from '../src/index.ts'
+import { encodeSnapshot } from '../src/snapshot/snapshot-codec.ts'
 import { metaAt, open, signal } from './on-disk.ts'
 import { command } from './random-commands.ts'
 import { compare, op, bytes, pairs, put, read, text, txn } from './requests.ts'

@@ -1,4 +1,4 @@
-import { seededRandom } from '@coracle/raft-core/conformance'
+import { seededRandom } from '@coracle/raft-core/internal'
 import { expect, test, vi } from 'vitest'
 import { Segment } from '../src/engine/log/segment.ts'
 import { kvStateMachine } from '../src/index.ts'

@@ -1,12 +1,12 @@
 /** Tests token replication, which lets restarted and new members accept existing tokens. */
 import { beforeEach, describe, expect, test } from 'vitest'
+import { ownCommand } from '../src/commands/command-codec.ts'
 import {
   type AuthRequest,
   encodeCommand,
   type KeptToken,
   type KvStateMachine,
   kvStateMachine,
-  ownCommand,
 } from '../src/index.ts'
 import { applyAs, codeOf, manageAll, userAdd } from './auth-requests.ts'
 

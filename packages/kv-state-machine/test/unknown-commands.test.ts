@@ -1,5 +1,7 @@
 import { describe, expect, test } from 'vitest'
-import { encodeCommand, encodeMigrationCommand, kvStateMachine, ownCommand } from '../src/index.ts'
+import { ownCommand } from '../src/commands/command-codec.ts'
+import { encodeCommand, kvStateMachine } from '../src/index.ts'
+import { encodeMigrationCommand } from '../src/migration/migration-codec.ts'
 
 const key = Uint8Array.of(97)
 const put = encodeCommand({ type: 'put', request: { key, value: key } })

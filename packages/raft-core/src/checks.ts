@@ -4,21 +4,10 @@
  *
  * @packageDocumentation
  */
-export {
-  catchRejection,
-  guardCallback,
-  warnOfFailure,
-  warnOnRejection,
-  warnThrough,
-} from './callbacks.ts'
+import { isBytes, typeOf } from './type-of.ts'
+
 export type { WarningCode } from './warning-codes.ts'
-export {
-  describeUnknownOption,
-  emitWarning,
-  type SafeWarn,
-  type Warn,
-  warnUnknownOptions,
-} from './warnings.ts'
+export { warnUnknownOptions } from './warnings.ts'
 
 /**
  * Creates a TypeError for an argument of the wrong type, such as `id must be a string, not number`.
@@ -69,36 +58,10 @@ type Defined<Options> = { [Name in keyof Options]: Exclude<Options[Name], undefi
 /**
  * Copies the options that are not undefined. Use it wherever a caller's options are spread over
  * defaults, because an undefined value would overwrite the default.
- *
- * @internal
  */
 export function omitUndefined<Options extends object>(options: Options): Defined<Options> {
   const given = Object.entries(options).filter(([, value]) => value !== undefined)
   return Object.fromEntries(given) as Defined<Options>
-}
-
-type KeysOf<Options> = Options extends unknown ? keyof Options & string : never
-
-/** Fails to compile unless the literal type `Name` includes every option. The error names the missing ones. */
-type Complete<Options, Name> = [KeysOf<Options>] extends [string extends Name ? never : Name]
-  ? unknown
-  : { readonly missing: Exclude<KeysOf<Options>, Name> }
-
-/**
- * Copies all own properties of a caller's options, and also the inherited properties that have one
- * of the given names. A spread would silently drop a getter of a class.
- *
- * @internal
- */
-export function copyOptions<Options extends object, const Name extends string>(
-  options: Options,
-  names: readonly Name[] & Complete<Options, Name>,
-): Options {
-  const copy = { ...options }
-  for (const name of names)
-    if (!Object.hasOwn(copy, name) && name in Object(options))
-      Reflect.set(copy, name, Reflect.get(options, name))
-  return copy
 }
 
 /** Checks that an object implements the given methods. */
@@ -126,23 +89,8 @@ export function checkBytes(name: string, value: unknown): void {
   if (!isBytes(value)) throw wrongType(name, 'a Uint8Array', value)
 }
 
-/** @internal */
-export function isBytes(value: unknown): value is Uint8Array {
-  return value instanceof Uint8Array || typeOf(value) === 'Uint8Array'
-}
-
 /** Validates an optional AbortSignal. */
 export function checkSignal(name: string, signal: unknown): void {
   if (signal !== undefined && signal !== null && !('addEventListener' in Object(signal)))
     throw wrongType(name, 'an AbortSignal', signal)
-}
-
-/**
- * Returns the name of a value's type, for use in error messages. The value itself is not included,
- * because it may be large or sensitive.
- */
-function typeOf(value: unknown): string {
-  if (value === null) return 'null'
-  if (typeof value !== 'object') return typeof value
-  return Object.prototype.toString.call(value).slice('[object '.length, -1)
 }

@@ -1,7 +1,6 @@
 /**
- * Helpers for the other Coracle packages. They can change in any minor release.
+ * Exports for the other Coracle packages. They can change in any minor release.
  *
- * @internal
  * @packageDocumentation
  */
 
@@ -13,15 +12,16 @@ export { AbortScope, nextTurn, onAbort, sleep, unlessAborted } from './waiting.t
 // Running or imitating a node
 export type { UnloadContext } from './contracts/group-context.ts'
 export { ApplyMonitor, noteRestored } from './contracts/state-machine-mistakes.ts'
-export { recognizeCopies } from './package-instances.ts'
+export { assert } from './errors.ts'
 export { checkResults, withEntries } from './node/applier.ts'
 export { checkStateMachine, checkWaiting, warnUnknownCallOptions } from './node/arguments.ts'
 export { awaitReplay } from './node/await-replay.ts'
 export { START_OPTIONS } from './node/node.ts'
-export { nodeWarnings } from './node/warnings/node-warnings.ts'
 export { leadsIn } from './node/run-while-leader.ts'
 export { stoppedStatus } from './node/status.ts'
+export { nodeWarnings } from './node/warnings/node-warnings.ts'
 export { Watchers } from './node/watchers.ts'
+export { recognizeCopies } from './package-instances.ts'
 
 // Metrics
 export { metricsFrom } from './node/metrics/metric.ts'
@@ -29,15 +29,12 @@ export { statusMetrics } from './node/metrics/status-metrics.ts'
 
 // Inspecting and recovering the data of a stopped node
 export { findBackupKind, wrongBackupError } from './node/backup/backup-kind.ts'
+export { RESTORE_OPTIONS } from './node/backup/restore.ts'
 export { importSnapshot } from './node/offline/bootstrap-from-state.ts'
 export { commitFirstCommands } from './node/offline/first-commands.ts'
+export { checkBumps, counterAt, raise, raiseTo } from './node/offline/raise.ts'
 export { inspectState } from './node/snapshots/inspect-state.ts'
-export {
-  checkStateOwner,
-  findMissingSafeguard,
-  INCOMPLETE_COPY,
-  mayBeSameCluster,
-} from './node/startup/owner.ts'
+export { INCOMPLETE_COPY, mayBeSameCluster } from './node/startup/owner.ts'
 export {
   findRejection,
   NODE_ADVICE,
@@ -46,10 +43,7 @@ export {
   RejectionRecord,
   withoutRejection,
 } from './node/startup/rejection.ts'
-export { RESTORE_OPTIONS } from './node/backup/restore.ts'
-export { checkBumps, counterAt, raise, raiseTo } from './node/offline/raise.ts'
-export { RECOVERY_TERM_STEP } from './types.ts'
-export { loadSyncPoint } from './node/snapshots/sync-point.ts'
+export { MAX_REMOVED, RECOVERY_TERM_STEP } from './types.ts'
 
 // Storage adapters
 export {
@@ -68,7 +62,8 @@ export {
   isDiskLow,
 } from './contracts/disk-space.ts'
 export { hasErrorCode } from './contracts/error-codes.ts'
-export type { CatalogEntry, GroupCatalog } from './contracts/group-catalog.ts'
+export type { GroupCatalog } from './contracts/group-catalog.ts'
+export { checkGroupName } from './shared-transport/packets.ts'
 export { abstractSocketPath } from './storage/abstract-socket.ts'
 export { retryWhileBusy } from './storage/busy-file.ts'
 export { directoryBytes, fsyncDirectory, fsyncPath } from './storage/directory.ts'
@@ -83,5 +78,79 @@ export {
   SnapshotManager,
   type SnapshotMedium,
 } from './storage/snapshot-manager.ts'
-export { checkGroupName } from './shared-transport/packets.ts'
+
+// Options, callbacks and warnings
+export { catchRejection, guardCallback, warnOfFailure, warnThrough } from './callbacks.ts'
+export { copyOptions } from './copy-options.ts'
+export { guardLog } from './guard-log.ts'
+export { describeUnknownOption, emitWarning, type SafeWarn, type Warn } from './warnings.ts'
+
+// Binary formats
+export { Reader, Writer } from './codec/bytes.ts'
+export { entryRunBytes, readEntryRun, writeEntryRun } from './codec/entry-run.ts'
+export { readHeldSnapshot, writeHeldSnapshot } from './codec/held-snapshot.ts'
+export { encodeMessageParts, MESSAGE_VERSION } from './codec/messages.ts'
+export {
+  decodeHardState,
+  decodeMembership,
+  decodeSnapshotMeta,
+  encodeHardState,
+  encodeMembership,
+  encodeSnapshotMeta,
+  ENTRY_OVERHEAD_BYTES,
+  readEntry,
+  readHardState,
+  readOwner,
+  readPosition,
+  readSnapshotMeta,
+  readTermRuns,
+  writeEntry,
+  writeHardState,
+  writeOwner,
+  writePosition,
+  writeSnapshotMeta,
+  writeTermRuns,
+} from './codec/records.ts'
+
+// Simulation and tests
+export { type Random, seededRandom } from './conformance/check.ts'
+export { CheckedRaft } from './protocol/checked-raft.ts'
+export { stateOf } from './protocol/inspect.ts'
+
+// Network transports
+export { formatPlace } from './transport/address.ts'
+export { isBulkMessage } from './transport/bulk.ts'
+export { explainTlsError, guardHttpHandler } from './transport/callbacks.ts'
+export type { Caller, CallerHandlers } from './transport/caller-verifier.ts'
+export { CertificateExpiry } from './transport/certificate-expiry.ts'
+export { type CertificateUsage, findUnusableCertificates } from './transport/certificate-usage.ts'
+export { handshakeError, tlsFailure } from './transport/connection-warnings.ts'
+export { describeFailedLookup } from './transport/duplicate-probe.ts'
 export { isLoopback } from './transport/exposure.ts'
+export { findCallerMismatch, findPeerMismatch } from './transport/handshake-identity.ts'
+export { withServerName } from './transport/host-identity.ts'
+export { lookUpHost } from './transport/host-lookups.ts'
+export { NETWORK_OPTIONS, resolveNumbers } from './transport/options.ts'
+export { applyPartialChains } from './transport/partial-chains.ts'
+export {
+  type InboundObservers,
+  peerTransport,
+  type SnapshotTransfer,
+  type WireInbound,
+} from './transport/peer-transport.ts'
+export { listenError, placeToCall } from './transport/places.ts'
+export { peerSocketOptions } from './transport/socket-options.ts'
+export {
+  copyTlsOptions,
+  type NodeTlsOption,
+  warnUnknownTlsOptions,
+} from './transport/tls-option-names.ts'
+export {
+  authorizeCaller,
+  checkCallerIdentity,
+  inboundTls,
+  mergeTls,
+  outboundTls,
+  type PeerTlsOption,
+  withoutResumption,
+} from './transport/tls-options.ts'

@@ -1,5 +1,6 @@
 /** Defines and validates the node options. */
-import { checkObject, describeUnknownOption, omitUndefined } from './checks.ts'
+import { checkObject, omitUndefined } from './checks.ts'
+import { describeUnknownOption } from './warnings.ts'
 
 /**
  * Protocol options. They should be the same on all nodes, but a mismatch does not affect safety.

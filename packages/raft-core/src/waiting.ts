@@ -1,6 +1,6 @@
 /**
  * Timer and cancellation helpers for all packages that depend on raft-core. The client libraries do
- * not, and use the equivalents in `@coracle/etcd-client/carrier`.
+ * not, and use the equivalents in `@coracle/etcd-client/internal`.
  */
 import { type Environment, runAfter } from './environment.ts'
 

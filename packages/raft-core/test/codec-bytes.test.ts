@@ -1,6 +1,7 @@
 import * as fc from 'fast-check'
 import { describe, expect, test } from 'vitest'
-import { CodecError, crc32, Reader, Writer } from '../src/codec/index.ts'
+import { Reader, Writer } from '../src/codec/bytes.ts'
+import { CodecError, crc32 } from '../src/codec/index.ts'
 import { codePoint } from './support/code-point.ts'
 
 const u64 = fc.maxSafeNat()

@@ -1,19 +1,17 @@
 import * as fc from 'fast-check'
 import { describe, expect, test } from 'vitest'
+import { CodecError, decodeEntry, encodeEntry } from '../src/codec/index.ts'
 import {
-  CodecError,
-  decodeEntry,
   decodeHardState,
   decodeMembership,
   decodeSnapshotMeta,
   decodeTermRuns,
-  encodeEntry,
   encodeHardState,
   encodeMembership,
   encodeSnapshotMeta,
   encodeTermRuns,
   ENTRY_OVERHEAD_BYTES,
-} from '../src/codec/index.ts'
+} from '../src/codec/records.ts'
 import type { Entry, HardState, Membership, SnapshotMeta, TermRun } from '../src/types.ts'
 import { share } from './support/share.ts'
 

@@ -1,12 +1,7 @@
 /** Replica options and defaults. */
 import { resolve } from 'node:path'
-import {
-  type ClusterOptions,
-  consoleLog,
-  guardLog,
-  type Log,
-  MEMBER_OPTIONS,
-} from '@coracle/cluster'
+import { type ClusterOptions, consoleLog, type Log } from '@coracle/cluster'
+import { MEMBER_OPTIONS } from '@coracle/cluster/internal'
 import {
   type Environment,
   type NodeOptions,
@@ -14,7 +9,7 @@ import {
   systemEnvironment,
 } from '@coracle/raft-core'
 import { checkFunction, omitUndefined } from '@coracle/raft-core/checks'
-import { resolveNumbers } from '@coracle/raft-core/transport'
+import { guardLog, resolveNumbers } from '@coracle/raft-core/internal'
 import type { Stamp } from './state/entries.ts'
 
 export interface ReplicaLimits {

@@ -8,9 +8,19 @@ export {
   type Violation,
 } from './simulate.ts'
 export { FAULTS, type Fault } from './environment/faults.ts'
-export { drawKeyValue } from './workload/key-value.ts'
 export type { Plan } from './plan.ts'
-export type * from './observers/observer.ts'
+export type {
+  DiskView,
+  Ending,
+  Life,
+  Observer,
+  Property,
+  Recorded,
+  Renewal,
+  Request,
+  Violated,
+  WorldView,
+} from './observers/observer.ts'
 export type * from './disk/under-test.ts'
 export type * from './network/under-test.ts'
 export type { Random } from './environment/random.ts'

@@ -1,5 +1,5 @@
 import { StorageError } from '@coracle/raft-core'
-import { emitWarning } from '@coracle/raft-core/checks'
+import { emitWarning } from '@coracle/raft-core/internal'
 
 /**
  * Wraps file system errors in a {@link StorageError} that includes the directory and `file`. Errors

@@ -2,14 +2,15 @@ import { readFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import { crc32 } from 'node:zlib'
 import type { SnapshotMeta } from '@coracle/raft-core'
-import { corruptionError, newerFormatError } from '@coracle/raft-core/internal'
 import {
-  CodecError,
+  corruptionError,
+  newerFormatError,
   Reader,
   readSnapshotMeta,
   Writer,
   writeSnapshotMeta,
-} from '@coracle/raft-core/codec'
+} from '@coracle/raft-core/internal'
+import { CodecError } from '@coracle/raft-core/codec'
 import { attempt } from './errors.ts'
 import { ignoreMissing, replaceFile } from './files.ts'
 

@@ -14,9 +14,8 @@
  */
 import { crc32 } from 'node:zlib'
 import type { AppendBatch, Entry, HardState, Owner, Position, StoredLog } from '@coracle/raft-core'
+import { encodeEntry, decodeEntry } from '@coracle/raft-core/codec'
 import {
-  encodeEntry,
-  decodeEntry,
   entryRunBytes,
   readEntryRun,
   Reader,
@@ -24,13 +23,13 @@ import {
   readOwner,
   readPosition,
   readTermRuns,
-  Writer,
   writeEntryRun,
   writeHardState,
   writeOwner,
   writePosition,
+  Writer,
   writeTermRuns,
-} from '@coracle/raft-core/codec'
+} from '@coracle/raft-core/internal'
 import { MARKER_BYTES } from './manifest.ts'
 
 const CHECKSUM_AT = MARKER_BYTES

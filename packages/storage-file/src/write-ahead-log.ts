@@ -1,6 +1,6 @@
 import { randomBytes } from 'node:crypto'
-import { assert, RaftError, type StorageError } from '@coracle/raft-core'
-import { corruptionError, isDiskFull } from '@coracle/raft-core/internal'
+import { RaftError, type StorageError } from '@coracle/raft-core'
+import { assert, corruptionError, isDiskFull } from '@coracle/raft-core/internal'
 import type { Disk } from './disk.ts'
 import { attempt, ioFailed, type OnError } from './errors.ts'
 import { readFully } from './files.ts'

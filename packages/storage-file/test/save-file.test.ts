@@ -3,7 +3,7 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { Readable } from 'node:stream'
 import { beforeEach, expect, onTestFinished, test } from 'vitest'
-import { saveFile } from '../src/index.ts'
+import { saveFile } from '../src/save-file.ts'
 
 beforeEach((context) => {
   context.skip(process.platform === 'win32', 'Windows needs a privilege for symbolic links')

@@ -1,8 +1,13 @@
 import { crc32 } from 'node:zlib'
 import { StorageError } from '@coracle/raft-core'
-import { emitWarning, type Warn } from '@coracle/raft-core/checks'
-import { corruptionError } from '@coracle/raft-core/internal'
-import { CodecError, Reader, Writer } from '@coracle/raft-core/codec'
+import {
+  corruptionError,
+  emitWarning,
+  Reader,
+  type Warn,
+  Writer,
+} from '@coracle/raft-core/internal'
+import { CodecError } from '@coracle/raft-core/codec'
 import type { CompactionSpace } from './compaction-space.ts'
 import { type Engine, WRITE_BUFFER_BYTES } from './engine.ts'
 import { ioFailed } from './errors.ts'

@@ -2,7 +2,6 @@ import * as fs from 'node:fs'
 import { mkdir, readdir, stat } from 'node:fs/promises'
 import nodePath, { join } from 'node:path'
 import { StorageError } from '@coracle/raft-core'
-import type { Warn } from '@coracle/raft-core/checks'
 import {
   corruptionError,
   foreignFileError,
@@ -10,6 +9,7 @@ import {
   isFileOfVolume,
   lostDataError,
   newerFormatError,
+  type Warn,
 } from '@coracle/raft-core/internal'
 import { CompactionSpace } from './compaction-space.ts'
 import { Database } from './database.ts'

@@ -4,7 +4,12 @@
  * rewrites it.
  */
 import type { Entry, LogIndex, LogOutline } from '@coracle/raft-core'
-import { ENTRY_OVERHEAD_BYTES, readEntry, type Reader, writeEntry } from '@coracle/raft-core/codec'
+import {
+  ENTRY_OVERHEAD_BYTES,
+  readEntry,
+  type Reader,
+  writeEntry,
+} from '@coracle/raft-core/internal'
 import type { Batch, Keyspace } from './database.ts'
 import { entryKey, entryKeys } from './keys.ts'
 

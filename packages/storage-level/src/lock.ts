@@ -11,8 +11,7 @@ import { createServer } from 'node:net'
 import { type as systemName } from 'node:os'
 import { promisify } from 'node:util'
 import { StorageError } from '@coracle/raft-core'
-import { emitWarning, type Warn } from '@coracle/raft-core/checks'
-import { abstractSocketPath } from '@coracle/raft-core/internal'
+import { abstractSocketPath, emitWarning, type Warn } from '@coracle/raft-core/internal'
 import { lockedError } from './errors.ts'
 
 /** Makes `open` take an `flock` on macOS and the BSDs. Node.js does not export this flag. */

@@ -1,12 +1,7 @@
 import { resolve } from 'node:path'
 import type { OnWarning } from '@coracle/raft-core'
-import {
-  checkObject,
-  checkOptional,
-  type Warn,
-  warnThrough,
-  warnUnknownOptions,
-} from '@coracle/raft-core/checks'
+import { checkObject, checkOptional, warnUnknownOptions } from '@coracle/raft-core/checks'
+import { type Warn, warnThrough } from '@coracle/raft-core/internal'
 import type { Keyspace } from './database.ts'
 import { type DirectoryOptions, openDirectory } from './directory.ts'
 import { type Engine, WRITE_BUFFER_BYTES } from './engine.ts'

@@ -1,6 +1,5 @@
 /** Snapshot data in the database: a small snapshot, or any snapshot if files are disabled. */
-import { Writer } from '@coracle/raft-core/codec'
-import { isDiskFull } from '@coracle/raft-core/internal'
+import { isDiskFull, Writer } from '@coracle/raft-core/internal'
 import type { Keyspace } from './database.ts'
 import type { GarbageCollector } from './garbage-collector.ts'
 import { chunkKey, chunkKeys } from './keys.ts'

@@ -5,17 +5,18 @@
  */
 import { crc32 } from 'node:zlib'
 import { RaftError, StorageError } from '@coracle/raft-core'
-import { emitWarning, type Warn } from '@coracle/raft-core/checks'
 import {
   checkSpaceForSnapshot,
   cleanupError,
   corruptionError,
+  emitWarning,
   isDiskLow,
   missingSnapshotError,
   readSnapshotChecksum,
   readSnapshotFile,
   snapshotFileSize,
   SnapshotFileWriter,
+  type Warn,
 } from '@coracle/raft-core/internal'
 import { ioFailed } from './errors.ts'
 import type { FileSystem } from './file-system.ts'

@@ -1,16 +1,14 @@
 import type { SnapshotMeta } from '@coracle/raft-core'
-import type { Warn } from '@coracle/raft-core/checks'
-import {
-  type SnapshotDraft,
-  SnapshotManager,
-  type SnapshotMedium,
-} from '@coracle/raft-core/internal'
 import {
   type Reader,
   readSnapshotMeta,
+  type SnapshotDraft,
+  SnapshotManager,
+  type SnapshotMedium,
+  type Warn,
   type Writer,
   writeSnapshotMeta,
-} from '@coracle/raft-core/codec'
+} from '@coracle/raft-core/internal'
 import type { Keyspace } from './database.ts'
 import type { GarbageCollector } from './garbage-collector.ts'
 import { CHUNK_KEYS, chunkKeys, numberIn, SNAPSHOT_KEY } from './keys.ts'

@@ -1,6 +1,5 @@
 import { setTimeout } from 'node:timers/promises'
-import { emitWarning, type Warn } from '@coracle/raft-core/checks'
-import { isDiskFull } from '@coracle/raft-core/internal'
+import { emitWarning, isDiskFull, type Warn } from '@coracle/raft-core/internal'
 import { type KeyRange, MAX_KEY_BYTES } from './keys.ts'
 
 interface Tables {

@@ -1,6 +1,6 @@
 import type { LogIndex, Position } from '@coracle/raft-core'
 import { ORIGIN } from '@coracle/raft-core'
-import { type Reader, readPosition, type Writer, writePosition } from '@coracle/raft-core/codec'
+import { type Reader, readPosition, writePosition, type Writer } from '@coracle/raft-core/internal'
 import type { Batch, Fill, Keyspace } from './database.ts'
 import { BOUNDS_KEYS, boundsKey, numberIn } from './keys.ts'
 

@@ -1,6 +1,6 @@
 /** Tests how the log is stored, read and garbage-collected. */
 import { type AppendBatch, RaftError, StorageError } from '@coracle/raft-core'
-import { ENTRY_OVERHEAD_BYTES } from '@coracle/raft-core/codec'
+import { ENTRY_OVERHEAD_BYTES } from '@coracle/raft-core/internal'
 import { beforeEach, describe, expect, test, vi } from 'vitest'
 import { GarbageCollector } from '../src/garbage-collector.ts'
 import { entryKey, entryKeys, MEMBERSHIPS_KEY, TERM_RUNS_KEY } from '../src/keys.ts'

@@ -3,7 +3,7 @@ import { cp, mkdtemp, readdir, readFile, rm, stat, truncate, writeFile } from 'n
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import type { Entry } from '@coracle/raft-core'
-import { seededRandom } from '@coracle/raft-core/conformance'
+import { seededRandom } from '@coracle/raft-core/internal'
 import { ClassicLevel } from 'classic-level'
 import { afterEach, beforeEach, expect, test } from 'vitest'
 import { openDirectory } from '../src/directory.ts'

@@ -1,7 +1,7 @@
 /** Runs user callbacks: creates their table handles and updates indexes for the rows they write. */
 import { LockLostError } from '@coracle/coordination'
 import type { Condition } from '@coracle/etcd-client'
-import { checkType } from '@coracle/etcd-client/carrier'
+import { checkType } from '@coracle/etcd-client/internal'
 import { TablesError } from './base/errors.ts'
 import { settleAll } from './base/waiting.ts'
 import { isPlainObject, parseJson } from './format/json.ts'

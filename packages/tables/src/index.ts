@@ -28,8 +28,6 @@ export {
 export { JobError } from './queues/failures.ts'
 export {
   type Entry,
-  type Index,
-  type IndexOptions,
   type ListOptions,
   type Page,
   type PageOptions,

@@ -5,7 +5,7 @@ import {
   omitUndefined,
   onAbort,
   whenAborted,
-} from '@coracle/etcd-client/carrier'
+} from '@coracle/etcd-client/internal'
 import { checkLimit } from './base/checks.ts'
 import { TablesError } from './base/errors.ts'
 import { Tasks } from './base/waiting.ts'

@@ -2,7 +2,7 @@
  * Runs random programs against the public API and checks that the results match some serial order.
  */
 import { isDeepStrictEqual } from 'node:util'
-import { seededRandom } from '@coracle/raft-core/conformance'
+import { seededRandom } from '@coracle/raft-core/internal'
 import { expect, test } from 'vitest'
 import { type OpenDatabase, queue, table, type TransactionTables, typed } from '../src/index.ts'
 import { range, useServer } from './support/server.ts'

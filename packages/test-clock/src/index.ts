@@ -9,7 +9,7 @@ import {
   type Random,
   steadyEnvironment,
   VirtualClock,
-} from '@coracle/simulator/world'
+} from '@coracle/simulator/internal'
 import { type Waiting, waitingOn } from '@coracle/tooling-test-support'
 import { onTestFinished } from 'vitest'
 

@@ -3,7 +3,8 @@
  * connection with unsent data. It has no option for its sockets either, but it passes each resolved
  * address to `net.connect`. So a resolver adds an abort signal to the addresses.
  */
-import { formatAddress, lookUpHost, type Place } from '@coracle/raft-core/transport'
+import { lookUpHost } from '@coracle/raft-core/internal'
+import { formatAddress, type Place } from '@coracle/raft-core/transport'
 import {
   type ChannelCredentials,
   type ChannelOptions,

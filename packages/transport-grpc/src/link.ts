@@ -8,7 +8,8 @@
  */
 import type { Message, NodeId } from '@coracle/raft-core'
 import { encodeMessage } from '@coracle/raft-core/codec'
-import { isBulkMessage, type PeerReports, Reconnector } from '@coracle/raft-core/transport'
+import { isBulkMessage } from '@coracle/raft-core/internal'
+import { type PeerReports, Reconnector } from '@coracle/raft-core/transport'
 import { isHangUp } from './dial.ts'
 import { FRAME_HEADER_BYTES, encodeFrame } from './frame.ts'
 import { offersBulk } from './handshake.ts'

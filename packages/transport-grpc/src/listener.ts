@@ -5,10 +5,10 @@ import {
   type CallerHandlers,
   checkCallerIdentity,
   formatPlace,
+  handshakeError,
   type InboundObservers,
   listenError,
-  handshakeError,
-} from '@coracle/raft-core/transport'
+} from '@coracle/raft-core/internal'
 import {
   type handleBidiStreamingCall,
   Server,

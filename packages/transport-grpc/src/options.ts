@@ -1,7 +1,6 @@
 import { checkObject, checkOptional, warnUnknownOptions } from '@coracle/raft-core/checks'
+import { guardHttpHandler, NETWORK_OPTIONS } from '@coracle/raft-core/internal'
 import {
-  guardHttpHandler,
-  NETWORK_OPTIONS,
   type NetworkTransportOptions,
   type ResolvedNetworkOptions,
   resolveNetworkOptions,

@@ -2,14 +2,12 @@
 import {
   applyPartialChains,
   authorizeCaller,
-  ConnectionLimit,
   explainTlsError,
-  formatAddress,
   handshakeError,
   inboundTls,
-  type Place,
   tlsFailure,
-} from '@coracle/raft-core/transport'
+} from '@coracle/raft-core/internal'
+import { ConnectionLimit, formatAddress, type Place } from '@coracle/raft-core/transport'
 import type { Server } from '@grpc/grpc-js'
 import { createServer, type Server as Listener, type Socket } from 'node:net'
 import {

@@ -1,12 +1,7 @@
 /** Encodes and decodes the snapshot transfer frames that follow the install-snapshot message. */
 import type { HeldSnapshot } from '@coracle/raft-core'
-import {
-  CodecError,
-  Reader,
-  readHeldSnapshot,
-  writeHeldSnapshot,
-  Writer,
-} from '@coracle/raft-core/codec'
+import { CodecError } from '@coracle/raft-core/codec'
+import { Reader, readHeldSnapshot, writeHeldSnapshot, Writer } from '@coracle/raft-core/internal'
 import { FRAME_HEADER_BYTES, encodeFrame, decodeFrame } from './frame.ts'
 
 /** Sender frame types, stored in the first payload byte. */

@@ -1,6 +1,7 @@
 /** The gRPC transport. A node sends on outbound connections and receives on inbound connections. */
 import type { AllowUndefined, Closable } from '@coracle/raft-core'
-import { type NetworkTransport, outboundTls, peerTransport } from '@coracle/raft-core/transport'
+import { outboundTls, peerTransport } from '@coracle/raft-core/internal'
+import type { NetworkTransport } from '@coracle/raft-core/transport'
 import { createSecureContext } from 'node:tls'
 import { Inbound } from './inbound.ts'
 import { Link } from './link.ts'

@@ -3,8 +3,7 @@
  * and the connection's purpose.
  */
 import type { NodeId } from '@coracle/raft-core'
-import { Reader, Writer } from '@coracle/raft-core/codec'
-import { findCallerMismatch, findPeerMismatch } from '@coracle/raft-core/transport'
+import { findCallerMismatch, findPeerMismatch, Reader, Writer } from '@coracle/raft-core/internal'
 import { FRAME_HEADER_BYTES, ProtocolError, encodeFrame } from './frame.ts'
 
 /**

@@ -7,8 +7,8 @@
  * that only its heartbeats are getting through.
  */
 import type { Message, NodeId } from '@coracle/raft-core'
-import { encodeMessageParts } from '@coracle/raft-core/codec'
-import { isBulkMessage, type PeerReports, Reconnector } from '@coracle/raft-core/transport'
+import { encodeMessageParts, isBulkMessage } from '@coracle/raft-core/internal'
+import { type PeerReports, Reconnector } from '@coracle/raft-core/transport'
 import { type Connection, HangUp } from './connection.ts'
 import { dial } from './dial.ts'
 import { FRAME_HEADER_BYTES, encodeFrame } from './frame.ts'

@@ -6,17 +6,15 @@ import {
   type Caller,
   type CallerHandlers,
   checkCallerIdentity,
-  ConnectionLimit,
   explainTlsError,
-  formatAddress,
   formatPlace,
   handshakeError,
   type InboundObservers,
   inboundTls,
   listenError,
-  type Place,
   tlsFailure,
-} from '@coracle/raft-core/transport'
+} from '@coracle/raft-core/internal'
+import { ConnectionLimit, formatAddress, type Place } from '@coracle/raft-core/transport'
 import { createServer as createPlainServer, type Server, type Socket } from 'node:net'
 import {
   createServer as createSecureServer,

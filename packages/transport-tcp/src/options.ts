@@ -1,11 +1,9 @@
 import { checkObject, checkOptional, warnUnknownOptions } from '@coracle/raft-core/checks'
+import { guardHttpHandler, NETWORK_OPTIONS, resolveNumbers } from '@coracle/raft-core/internal'
 import {
-  guardHttpHandler,
-  NETWORK_OPTIONS,
   type NetworkTransportOptions,
   type ResolvedNetworkOptions,
   resolveNetworkOptions,
-  resolveNumbers,
   type TransportEvent,
 } from '@coracle/raft-core/transport'
 import type { Socket } from 'node:net'

@@ -6,7 +6,7 @@
  * 3. The receiver sends the result. It may also do so at any earlier point.
  */
 import type { HeldSnapshot } from '@coracle/raft-core'
-import { Reader, readHeldSnapshot, writeHeldSnapshot, Writer } from '@coracle/raft-core/codec'
+import { Reader, readHeldSnapshot, writeHeldSnapshot, Writer } from '@coracle/raft-core/internal'
 import { FRAME_HEADER_BYTES, ProtocolError, encodeFrame } from './frame.ts'
 
 /** Sender frame types, stored in the first payload byte. */

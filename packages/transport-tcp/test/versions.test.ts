@@ -1,5 +1,6 @@
 import type { Message } from '@coracle/raft-core'
-import { encodeMessage, MESSAGE_VERSION } from '@coracle/raft-core/codec'
+import { encodeMessage } from '@coracle/raft-core/codec'
+import { MESSAGE_VERSION } from '@coracle/raft-core/internal'
 import { refusals } from '@coracle/test-transport'
 import { until } from '@coracle/tooling-test-support'
 import { describe, expect, test } from 'vitest'

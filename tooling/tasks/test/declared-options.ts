@@ -24,7 +24,7 @@ const OPTIONS_PARAMETER = /options$|^(?:parts|changes|how|waiting|tls|__\d)$/i
 const MAX_DEPTH = 4
 
 const entries = libraries(root).flatMap((library) =>
-  publicExports(library)
+  publicExports(library.manifest)
     .filter(([path]) => ENTRY_POINTS.includes(path))
     .map(([path, { types }]) => ({
       module: library.manifest.name.replace('@coracle/', '') + path.slice(1),

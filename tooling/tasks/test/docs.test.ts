@@ -2,6 +2,7 @@ import { existsSync, readdirSync, readFileSync } from 'node:fs'
 import { dirname, join } from 'node:path/posix'
 import { ROOT } from '@coracle/tooling-vitest/workspace'
 import { expect, test } from 'vitest'
+import { listFiles } from '../files.js'
 import { libraries, publicPackages } from '../libraries.js'
 import { anchorsOf, findInstallLines, linksOf } from '../markdown.js'
 import { forRegistry, LIBRARY_GUIDE } from '../packing/registry-docs.js'
@@ -10,18 +11,7 @@ const root = ROOT.replaceAll('\\', '/')
 const core = 'packages/raft-core/src'
 const read = (file: string): string => readFileSync(join(root, file), 'utf8')
 
-/** Lists the files that are not generated. A downloaded copy cannot ask git. */
-function listFiles(directory: string): string[] {
-  return readdirSync(join(root, directory), { withFileTypes: true })
-    .filter(({ name }) => !/^(\.(?!changeset|github)|(node_modules|dist)$)/.test(name))
-    .flatMap((entry) => {
-      const path = join(directory, entry.name)
-      if (/^apps\/docs\/(api|public|repository)$/.test(path)) return []
-      return entry.isDirectory() ? listFiles(path) : [path]
-    })
-}
-
-const files = listFiles('.')
+const files = listFiles(root)
 const pages = files.filter((file) => file.endsWith('.md'))
 
 function leadsSomewhere(page: string, link: string): boolean {

@@ -5,7 +5,7 @@
 import { createHash } from 'node:crypto'
 import { setTimeout } from 'node:timers/promises'
 import { ClientError, type EtcdClient } from '@coracle/etcd-client'
-import { BACKUP_KEYS, parseBackupStatus } from '@coracle/etcd-protocol'
+import { BACKUP_KEYS, parseBackupStatus } from '@coracle/etcd-protocol/internal'
 import type { KeyValue } from '@coracle/kv-state-machine'
 import type { Random } from '../random.ts'
 import { until } from '../until.ts'

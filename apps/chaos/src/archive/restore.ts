@@ -1,12 +1,8 @@
 /** Restores from an archive, into memory or into a running member. */
 import { join } from 'node:path'
 import { type MomentOptions, openBackup, type SourceOptions } from '@coracle/backup'
-import {
-  encodeSnapshot,
-  type KeyValue,
-  type KvStateMachine,
-  kvStateMachine,
-} from '@coracle/kv-state-machine'
+import { type KeyValue, type KvStateMachine, kvStateMachine } from '@coracle/kv-state-machine'
+import { encodeSnapshot } from '@coracle/kv-state-machine/internal'
 import {
   Child,
   coracle,

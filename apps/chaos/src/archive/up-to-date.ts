@@ -5,7 +5,7 @@
 import { setTimeout } from 'node:timers/promises'
 import type { SourceOptions } from '@coracle/backup'
 import type { EtcdClient } from '@coracle/etcd-client'
-import { BACKUP_KEYS, measureBackupAge, parseBackupStatus } from '@coracle/etcd-protocol'
+import { BACKUP_KEYS, measureBackupAge, parseBackupStatus } from '@coracle/etcd-protocol/internal'
 import type { KeyValue } from '@coracle/kv-state-machine'
 import { Violation } from '../report.ts'
 import { until } from '../until.ts'

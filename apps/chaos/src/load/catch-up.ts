@@ -3,7 +3,8 @@
  * must produce the current data.
  */
 import { setTimeout } from 'node:timers/promises'
-import { type EtcdClient, intervalOf } from '@coracle/etcd-client'
+import type { EtcdClient } from '@coracle/etcd-client'
+import { intervalOf } from '@coracle/etcd-client/internal'
 import { toSafeInteger } from '@coracle/etcd-protocol'
 import { Event_EventType } from '@coracle/etcd-protocol/wire'
 import type { Cluster } from '../cluster.ts'

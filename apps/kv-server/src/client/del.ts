@@ -1,6 +1,7 @@
 /** `coracle del`. */
 import { setTimeout } from 'node:timers/promises'
-import { type Bytes, intervalOf } from '@coracle/etcd-client'
+import type { Bytes } from '@coracle/etcd-client'
+import { intervalOf } from '@coracle/etcd-client/internal'
 import { type Init, toBigInt } from '@coracle/etcd-protocol'
 import type { DeleteRangeRequest, DeleteRangeResponse } from '@coracle/etcd-protocol/wire'
 import { goQuoted } from '../base/text/escapes.ts'

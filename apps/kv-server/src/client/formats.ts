@@ -1,14 +1,7 @@
 /** Formats responses in etcdctl's output formats. */
 import type { Bytes } from '@coracle/etcd-client'
-import {
-  enumOf,
-  type FieldSchema,
-  fieldsOf,
-  hexEscaped,
-  type Int64,
-  toBigInt,
-  toUnsigned,
-} from '@coracle/etcd-protocol'
+import { type FieldSchema, type Int64, toBigInt, toUnsigned } from '@coracle/etcd-protocol'
+import { enumOf, fieldsOf, hexEscaped } from '@coracle/etcd-protocol/internal'
 import type { KeyValue, ResponseHeader } from '@coracle/etcd-protocol/wire'
 import { goQuoted } from '../base/text/escapes.ts'
 import { hexId } from '../base/text/ids.ts'

@@ -1,5 +1,6 @@
 /** `coracle get`. */
-import { type Bytes, intervalOf } from '@coracle/etcd-client'
+import type { Bytes } from '@coracle/etcd-client'
+import { intervalOf } from '@coracle/etcd-client/internal'
 import { type Init, toBigInt } from '@coracle/etcd-protocol'
 import * as wire from '@coracle/etcd-protocol/wire'
 import type { ClientCommand, Context } from './client-command.ts'

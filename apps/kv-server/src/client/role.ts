@@ -1,5 +1,6 @@
 /** `coracle role`. */
-import { type Bytes, type Interval, intervalOf } from '@coracle/etcd-client'
+import type { Bytes } from '@coracle/etcd-client'
+import { type Interval, intervalOf } from '@coracle/etcd-client/internal'
 import { type Permission, Permission_Type } from '@coracle/etcd-protocol/wire'
 import { UsageError } from '../base/arguments/usage.ts'
 import { goQuoted } from '../base/text/escapes.ts'

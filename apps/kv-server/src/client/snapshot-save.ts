@@ -28,7 +28,7 @@ const save: ClientCommand = {
       })
     } else {
       // Imported lazily, so that other commands do not load the storage package.
-      const { saveFile } = await import('@coracle/storage-file')
+      const { saveFile } = await import('@coracle/storage-file/internal')
       const signal = stopSignal()
       try {
         await saveFile(path, withProgress(etcd.snapshot({ signal })))

@@ -4,7 +4,7 @@
  */
 import type { RequestName, RequestOf } from '@coracle/console/api'
 import { REQUESTS } from '@coracle/console/requests'
-import { checkJsonLimits } from '@coracle/etcd-api'
+import { checkJsonLimits } from '@coracle/etcd-api/internal'
 import { readBody } from '../base/read-body.ts'
 import { JSON_TYPE, type Request } from './http.ts'
 import { ConsoleError, toFailure } from './operations/failure.ts'

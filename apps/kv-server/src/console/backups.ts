@@ -5,8 +5,8 @@
  */
 import { randomUUID } from 'node:crypto'
 import { pipeline } from 'node:stream/promises'
-import { SNAPSHOT_DIGEST_BYTES } from '@coracle/etcd-api'
-import { verifySnapshot } from '@coracle/etcd-client'
+import { SNAPSHOT_DIGEST_BYTES } from '@coracle/etcd-api/internal'
+import { verifySnapshot } from '@coracle/etcd-client/internal'
 import { toSafeInteger } from '@coracle/etcd-protocol'
 import type { SnapshotResponse } from '@coracle/etcd-protocol/wire'
 import { sendError, type Response } from './http.ts'

@@ -1,6 +1,7 @@
 /** Streams changes under a prefix to the UI, throttled to a few small batches per second. */
 import type { Change, ChangeBatch, Key, RequestOf } from '@coracle/console/api'
-import { ClientError, Code, intervalOf } from '@coracle/etcd-client'
+import { ClientError, Code } from '@coracle/etcd-client'
+import { intervalOf } from '@coracle/etcd-client/internal'
 import { toSafeInteger } from '@coracle/etcd-protocol'
 import type { Event } from '@coracle/etcd-protocol/wire'
 import type { Response } from './http.ts'

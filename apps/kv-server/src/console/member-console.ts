@@ -2,7 +2,7 @@
  * Serves a member's built-in console at `/console`. The code is loaded lazily on the first request.
  */
 import type { EtcdServer } from '@coracle/etcd-api'
-import { clientOver } from '@coracle/etcd-client/carrier'
+import { clientOver } from '@coracle/etcd-client/internal'
 import { type OnHttp, sendError } from './http.ts'
 import type { Connect } from './operations/tables/changes.ts'
 import type { Routes } from './routes.ts'

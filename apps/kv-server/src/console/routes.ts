@@ -1,6 +1,6 @@
 /** Serves the web UI and its API, from a member or from `coracle console`. */
 import { setMaxListeners } from 'node:events'
-import { toConsoleMetadata } from '@coracle/etcd-api'
+import { toConsoleMetadata } from '@coracle/etcd-api/internal'
 import type { EtcdClient } from '@coracle/etcd-client'
 import { checkCaller, checkName, checkOrigin, readRequest } from './admission.ts'
 import { Backups } from './backups.ts'

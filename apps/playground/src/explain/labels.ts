@@ -1,6 +1,6 @@
 /** Short display labels for messages and log entries. */
 import type { Entry, Message, Term } from '@coracle/raft-core'
-import { decodeMembership } from '@coracle/raft-core/codec'
+import { decodeMembership } from '@coracle/raft-core/internal'
 
 /** Returns a style that sets `--term` to the term's colour. The initial term is grey. */
 export function colourOf(term: Term): Record<string, string> {

@@ -1,5 +1,5 @@
 import type { Message } from '@coracle/raft-core'
-import { describeMessage } from '@coracle/simulator/scenario'
+import { describeMessage } from '@coracle/simulator/internal'
 import { colourOf, labelOfMessage } from '../explain/labels.ts'
 import { drop } from '../run/moves.ts'
 import { act, frame, frameBefore, place } from './player.ts'

@@ -2,11 +2,11 @@
  * Converts a scenario file into a guided tour (`Story`). Comments become narration, and commands
  * become animation frames.
  */
+import { sectionsOf } from '@coracle/simulator/internal'
 import {
   type ScenarioStep,
   type ScenarioStepper,
   scenarioStepper,
-  sectionsOf,
 } from '@coracle/simulator/scenario'
 
 export interface StoryFile {

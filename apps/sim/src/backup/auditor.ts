@@ -12,7 +12,7 @@ import {
   type SourceOptions,
   verifyBackups,
 } from '@coracle/backup'
-import { BACKUP_KEYS, measureBackupAge, parseBackupStatus } from '@coracle/etcd-protocol'
+import { BACKUP_KEYS, measureBackupAge, parseBackupStatus } from '@coracle/etcd-protocol/internal'
 import { ARCHIVE } from './bucket.ts'
 import type { Dependencies } from './dependencies.ts'
 import { type History, readState, type State, WRITERS } from './history.ts'

@@ -1,5 +1,6 @@
 /** A simulated object store, and the links from the hosts to it. */
-import { BackupError, type Platform } from '@coracle/backup'
+import { BackupError } from '@coracle/backup'
+import type { Platform } from '@coracle/backup/internal'
 import { collect, type Store } from './platform.ts'
 import type { WallClocks } from './wall-clocks.ts'
 import type { World } from './world.ts'

@@ -5,7 +5,7 @@
  * writer's counter key, so any state reveals exactly which writes it must contain.
  */
 import type { EtcdClient, Pair } from '@coracle/etcd-client'
-import { BACKUP_KEYS } from '@coracle/etcd-protocol'
+import { BACKUP_KEYS } from '@coracle/etcd-protocol/internal'
 
 export const WRITERS: readonly string[] = ['a', 'b']
 

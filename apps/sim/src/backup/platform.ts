@@ -1,7 +1,7 @@
 /** Replaces everything in `@coracle/backup` that would complete on the real event loop. */
 import { gunzipSync, gzipSync } from 'node:zlib'
-import type { Platform } from '@coracle/backup'
-import type { Random } from '@coracle/simulator/world'
+import type { Platform } from '@coracle/backup/internal'
+import type { Random } from '@coracle/simulator/internal'
 
 export type Store = Awaited<ReturnType<Platform['openLocation']>>['store']
 export type Chunks = Parameters<Platform['gzip']>[0]

@@ -1,4 +1,4 @@
-import type { Platform } from '@coracle/backup'
+import type { Platform } from '@coracle/backup/internal'
 import type { LogEvent, Member } from '@coracle/cluster'
 import { type EmbeddedBackupOptions, startEmbedded } from '@coracle/embedded'
 import type { EtcdClient } from '@coracle/etcd-client'

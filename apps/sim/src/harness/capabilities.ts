@@ -1,4 +1,4 @@
-import type { Random } from '@coracle/simulator/world'
+import type { Random } from '@coracle/simulator/internal'
 
 /** The optional parts of the contracts that a run's adapters implement. */
 export interface Capabilities {

@@ -1,5 +1,5 @@
 import type { Command, RaftNode, StateMachine } from '@coracle/raft-core'
-import { Database } from '@coracle/simulator/world'
+import { Database } from '@coracle/simulator/internal'
 import { succeeds } from './requests.ts'
 import type { HostWorld } from './world.ts'
 

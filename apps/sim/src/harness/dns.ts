@@ -1,4 +1,4 @@
-import type { VirtualClock } from '@coracle/simulator/world'
+import type { VirtualClock } from '@coracle/simulator/internal'
 
 /** Simulated DNS. A name without a record is a literal address, and needs no lookup. */
 export class Dns {

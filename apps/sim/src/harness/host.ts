@@ -1,5 +1,5 @@
 import { type ClusterId, type StateFiles, type Storage, wrapStorage } from '@coracle/raft-core'
-import { type Database, VirtualDisk, VirtualFiles } from '@coracle/simulator/world'
+import { type Database, VirtualDisk, VirtualFiles } from '@coracle/simulator/internal'
 import { emptyDatabase, type Version } from './database-machine.ts'
 import { Process } from './process.ts'
 import type { HostWorld } from './world.ts'

@@ -7,7 +7,7 @@ import {
   wrapHandlers,
   wrapTransport,
 } from '@coracle/raft-core'
-import { type NetworkConditions, type Random, VirtualNetwork } from '@coracle/simulator/world'
+import { type NetworkConditions, type Random, VirtualNetwork } from '@coracle/simulator/internal'
 import type { RecordedWorld } from '../world.ts'
 import type { Capabilities } from './capabilities.ts'
 import { Dns } from './dns.ts'

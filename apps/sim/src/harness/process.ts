@@ -6,7 +6,7 @@ import {
   type TransportHandlers,
   wrapTransport,
 } from '@coracle/raft-core'
-import { virtualEnvironment } from '@coracle/simulator/world'
+import { virtualEnvironment } from '@coracle/simulator/internal'
 import type { Client, Handler } from './network.ts'
 import type { HostWorld } from './world.ts'
 

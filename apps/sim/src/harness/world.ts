@@ -1,4 +1,4 @@
-import { type DiskConditions, HEALTHY_DISK, type Random } from '@coracle/simulator/world'
+import { type DiskConditions, HEALTHY_DISK, type Random } from '@coracle/simulator/internal'
 import type { Report } from '../report.ts'
 import { RecordedWorld } from '../world.ts'
 import { type Capabilities, drawCapabilities } from './capabilities.ts'

@@ -1,12 +1,7 @@
 /** Works only in a bundle that was built with plugin.ts. Elsewhere, it would open a real database. */
 import { resolve } from 'node:path'
-import {
-  assert,
-  type Entry,
-  type Storage,
-  type StoredSnapshot,
-  wrapStorage,
-} from '@coracle/raft-core'
+import { type Entry, type Storage, type StoredSnapshot, wrapStorage } from '@coracle/raft-core'
+import { assert } from '@coracle/raft-core/internal'
 import type { StorageWorld, TestedDisk } from '@coracle/simulator'
 import { levelStorage, sharedLevelStorage } from '@coracle/storage-level'
 import { openEngine, type Table } from './engine.ts'

@@ -5,7 +5,7 @@
  * such a member resume within `RESUME_TIMEOUTS`. After the faults have ended, every member serves again, and the
  * elections stop. exceptions.ts lists the known limits.
  */
-import type { Random } from '@coracle/simulator/world'
+import type { Random } from '@coracle/simulator/internal'
 import { succeeds } from '../harness/requests.ts'
 import type { Deployment } from './deployment.ts'
 import { describeMember, findException, type Member } from './exceptions.ts'

@@ -2,7 +2,7 @@
  * Loads well below the capacity of an asynchronous state machine. If the request timeout is at least twenty times
  * the longest call of `apply`, admission control must be invisible: no write fails, and no healthy leader transfers.
  */
-import type { Random } from '@coracle/simulator/world'
+import type { Random } from '@coracle/simulator/internal'
 import { failureOf } from '../harness/requests.ts'
 import type { Deployment } from './deployment.ts'
 import type { Host } from './host.ts'

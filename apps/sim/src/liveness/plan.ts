@@ -1,4 +1,4 @@
-import type { Random } from '@coracle/simulator/world'
+import type { Random } from '@coracle/simulator/internal'
 
 export const ELECTION_MS = 1_000
 export const REQUEST_MS: number = 7 * ELECTION_MS

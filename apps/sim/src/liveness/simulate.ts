@@ -1,4 +1,4 @@
-import { createRandom } from '@coracle/simulator/world'
+import { createRandom } from '@coracle/simulator/internal'
 import type { Report } from '../report.ts'
 import { CombinedFaults, drawCombination } from './combined-faults.ts'
 import { Deployment } from './deployment.ts'

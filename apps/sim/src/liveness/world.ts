@@ -1,4 +1,4 @@
-import type { Random } from '@coracle/simulator/world'
+import type { Random } from '@coracle/simulator/internal'
 import { HostWorld } from '../harness/world.ts'
 import { ELECTION_MS, type Plan } from './plan.ts'
 

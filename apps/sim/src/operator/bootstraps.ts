@@ -1,6 +1,6 @@
 /** Cluster bootstrap scenarios. */
 import { bootstrapMember, restoreBackup } from '@coracle/cluster'
-import { steadyEnvironment } from '@coracle/simulator/world'
+import { steadyEnvironment } from '@coracle/simulator/internal'
 import { DatabaseMachine, emptyDatabase } from '../harness/database-machine.ts'
 import { encodeWrite, SequenceMachine } from '../harness/sequence-machine.ts'
 import { Deployment } from './deployment.ts'

@@ -6,7 +6,7 @@
  * The cluster must never suffer a split brain, and must eventually serve the recovered data.
  */
 import { restoreBackup } from '@coracle/cluster'
-import { steadyEnvironment } from '@coracle/simulator/world'
+import { steadyEnvironment } from '@coracle/simulator/internal'
 import { isSameCluster } from '../harness/invariants.ts'
 import type { Deployment } from './deployment.ts'
 import type { Host } from './host.ts'

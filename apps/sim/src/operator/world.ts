@@ -1,4 +1,4 @@
-import { createRandom } from '@coracle/simulator/world'
+import { createRandom } from '@coracle/simulator/internal'
 import { HostWorld, type Settings, toSettings } from '../harness/world.ts'
 
 export const TICK_MS = 20

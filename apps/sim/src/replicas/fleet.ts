@@ -1,6 +1,6 @@
 import type { Entry } from '@coracle/raft-core'
-import { decodeMembership } from '@coracle/raft-core/codec'
-import type { VirtualDisk } from '@coracle/simulator/world'
+import { decodeMembership } from '@coracle/raft-core/internal'
+import type { VirtualDisk } from '@coracle/simulator/internal'
 import { type AnyReplica, Host, type Program } from './host.ts'
 import type { World } from './world.ts'
 

@@ -1,5 +1,5 @@
 import type { ReplicaOptions } from '@coracle/replica'
-import type { DiskConditions, NetworkConditions, Random } from '@coracle/simulator/world'
+import type { DiskConditions, NetworkConditions, Random } from '@coracle/simulator/internal'
 
 export const TICK_MS = 20
 export const ELECTION_MS = 80

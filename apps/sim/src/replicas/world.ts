@@ -1,4 +1,4 @@
-import { createRandom, type Random } from '@coracle/simulator/world'
+import { createRandom, type Random } from '@coracle/simulator/internal'
 import { HostWorld } from '../harness/world.ts'
 import { drawPlan, ELECTION_MS, type Plan, TICK_MS } from './plan.ts'
 

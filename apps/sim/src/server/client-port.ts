@@ -1,7 +1,8 @@
 /** Calls a member's etcd services directly instead of over gRPC. */
 import type { Call, EtcdServices } from '@coracle/etcd-api'
-import { codecsOf, complete, type RequestOf } from '@coracle/etcd-protocol'
+import { codecsOf, type RequestOf } from '@coracle/etcd-protocol'
 import { EtcdError } from '@coracle/etcd-protocol/errors'
+import { complete } from '@coracle/etcd-protocol/internal'
 import type * as wire from '@coracle/etcd-protocol/wire'
 import type { KvStateMachine } from '@coracle/kv-state-machine'
 

@@ -1,4 +1,4 @@
-import type { Random } from '@coracle/simulator/world'
+import type { Random } from '@coracle/simulator/internal'
 import { ACCESS_CHANGES } from './access.ts'
 import type { Caller, ClientPort } from './client-port.ts'
 import type { Host } from './host.ts'

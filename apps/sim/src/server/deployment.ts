@@ -1,4 +1,5 @@
-import { encodeCommand, ownCommand } from '@coracle/kv-state-machine'
+import { encodeCommand } from '@coracle/kv-state-machine'
+import { ownCommand } from '@coracle/kv-state-machine/internal'
 import { Faults } from '../harness/faults.ts'
 import { Invariants } from '../harness/invariants.ts'
 import { succeeds } from '../harness/requests.ts'

@@ -1,7 +1,7 @@
 import { type Storage, StorageError } from '@coracle/raft-core'
 import { rejectionOf } from '@coracle/raft-core/internal'
 import * as server from '@coracle/server/startup'
-import { VirtualDisk, VirtualFiles } from '@coracle/simulator/world'
+import { VirtualDisk, VirtualFiles } from '@coracle/simulator/internal'
 import { SimulatedHost } from '../harness/host.ts'
 import type { Process } from '../harness/process.ts'
 import type { ClientPort } from './client-port.ts'

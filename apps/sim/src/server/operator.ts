@@ -1,7 +1,8 @@
 /** The commands that an operator runs. */
-import { memberIdOf } from '@coracle/etcd-api'
+import { memberIdOf } from '@coracle/etcd-api/internal'
 import { codecsOf, fromBigInt } from '@coracle/etcd-protocol'
-import { encodeSnapshot, type KvContents } from '@coracle/kv-state-machine'
+import type { KvContents } from '@coracle/kv-state-machine'
+import { encodeSnapshot } from '@coracle/kv-state-machine/internal'
 import { bootstrapMembership, type Peer } from '@coracle/raft-core'
 import { formatOrigin, writeInitialState, writeRestored } from '@coracle/server/startup'
 import type { Deployment } from './deployment.ts'

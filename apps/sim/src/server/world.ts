@@ -1,4 +1,4 @@
-import { createRandom } from '@coracle/simulator/world'
+import { createRandom } from '@coracle/simulator/internal'
 import { HostWorld, toSettings } from '../harness/world.ts'
 
 /** The server's startup timeouts are fixed, so this simulation keeps the default election timeout. */

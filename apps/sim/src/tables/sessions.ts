@@ -2,7 +2,7 @@
  * Tests row expiry under clock skew, using a table of login sessions. The processes create
  * sessions, reuse the tokens of expired sessions, and make some sessions permanent.
  */
-import { Clock } from '@coracle/etcd-client/carrier'
+import { Clock } from '@coracle/etcd-client/internal'
 import { table, typed } from '@coracle/tables'
 import { toOutput } from '@coracle/test-fixtures/tables'
 import { FLEET_PREFIX, type Process, startFleet, stopFleet } from './fleet.ts'

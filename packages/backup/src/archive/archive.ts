@@ -4,7 +4,7 @@
  */
 import type { KeyObject } from 'node:crypto'
 import { isDeepStrictEqual } from 'node:util'
-import type { BackupStatus } from '@coracle/etcd-protocol'
+import type { BackupStatus } from '@coracle/etcd-protocol/internal'
 import { ByteReader, type Chunks, concat } from '../base/bytes.ts'
 import { damaged, isForbidden, isRejected } from '../base/error.ts'
 import type { Store, StoredFile } from '../store/store.ts'

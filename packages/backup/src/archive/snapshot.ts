@@ -1,5 +1,5 @@
 /** An etcd snapshot spooled to an unlinked temporary file. */
-import { readEtcdDatabase, SNAPSHOT_DIGEST_BYTES } from '@coracle/etcd-api'
+import { readEtcdDatabase, SNAPSHOT_DIGEST_BYTES } from '@coracle/etcd-api/internal'
 import type { KvContents } from '@coracle/kv-state-machine'
 import { readRange } from '../base/spool.ts'
 import { type Platform, systemPlatform } from './platform.ts'

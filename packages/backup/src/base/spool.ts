@@ -2,9 +2,9 @@ import { randomUUID } from 'node:crypto'
 import { existsSync } from 'node:fs'
 import { open, rm, writeFile } from 'node:fs/promises'
 import { dirname, join, resolve } from 'node:path'
-import type { EtcdDatabaseFile } from '@coracle/etcd-api'
+import type { EtcdDatabaseFile } from '@coracle/etcd-api/internal'
 import { retryWhileBusy } from '@coracle/raft-core/internal'
-import { readFully } from '@coracle/storage-file'
+import { readFully } from '@coracle/storage-file/internal'
 
 const CHUNK_BYTES = 1 << 20
 

@@ -1,6 +1,6 @@
 /** Replicates a cluster's revisions and leases to a target. */
 import { EventEmitter, once } from 'node:events'
-import { assert } from '@coracle/raft-core'
+import { assert } from '@coracle/raft-core/internal'
 import type { Batch, Copy } from './copy.ts'
 import { LeaseTracker } from './leases.ts'
 import { RevisionQueue } from './revisions.ts'

@@ -1,7 +1,8 @@
 /** The replication source cluster. */
 import type { EtcdClient } from '@coracle/etcd-client'
-import { hasCode } from '@coracle/etcd-client/carrier'
-import { BACKUP_KEYS, toSafeInteger } from '@coracle/etcd-protocol'
+import { hasCode } from '@coracle/etcd-client/internal'
+import { toSafeInteger } from '@coracle/etcd-protocol'
+import { BACKUP_KEYS } from '@coracle/etcd-protocol/internal'
 import type { Clock } from '../base/clock.ts'
 
 export interface Source {

@@ -2,7 +2,7 @@
  * Reads a cluster's users and roles. Passwords are not included, because the API does not expose
  * them.
  */
-import { ROOT } from '@coracle/kv-state-machine'
+import { ROOT } from '@coracle/kv-state-machine/internal'
 import type { Source } from './source.ts'
 import { inParallel } from '../base/tasks.ts'
 

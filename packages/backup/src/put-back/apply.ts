@@ -6,7 +6,7 @@ import {
   type Operation,
   type Pair,
 } from '@coracle/etcd-client'
-import { BACKUP_KEYS, CLOSED_CATALOG, TablesLayout } from '@coracle/etcd-protocol'
+import { BACKUP_KEYS, CLOSED_CATALOG, TablesLayout } from '@coracle/etcd-protocol/internal'
 import { BackupError, describe } from '../base/error.ts'
 import { isLocked } from '../restore/locked-databases.ts'
 import { toText } from './databases.ts'

@@ -3,7 +3,7 @@
  * indexes, `TABLE/` holds rows and `TABLE.INDEX/` holds index entries. Keys in this module are
  * Latin-1 strings.
  */
-import { TablesLayout } from '@coracle/etcd-protocol'
+import { TablesLayout } from '@coracle/etcd-protocol/internal'
 import { BackupError } from '../base/error.ts'
 import { isLocked } from '../restore/locked-databases.ts'
 

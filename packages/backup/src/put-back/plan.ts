@@ -1,6 +1,6 @@
 /** Plans an in-place restore by diffing a key prefix against a backup. */
 import { type Bytes, type CallOptions, Code, type EtcdClient } from '@coracle/etcd-client'
-import { BACKUP_KEYS, TablesLayout } from '@coracle/etcd-protocol'
+import { BACKUP_KEYS, TablesLayout } from '@coracle/etcd-protocol/internal'
 import type { KeyValue, KvContents } from '@coracle/kv-state-machine'
 import {
   checkBytes,

@@ -4,7 +4,7 @@
  * with that transaction's rows.
  */
 import type { EtcdClient } from '@coracle/etcd-client'
-import { TablesLayout } from '@coracle/etcd-protocol'
+import { TablesLayout } from '@coracle/etcd-protocol/internal'
 import type { KeyValue } from '@coracle/kv-state-machine'
 import { toLatin1 } from '../base/bytes.ts'
 import type { Step } from './apply.ts'

@@ -2,7 +2,7 @@
  * Finds the `@coracle/coordination` schedules that an in-place restore affects. A schedule stores
  * its progress in the key `NAME.cursor`. Keys in this module are Latin-1 strings.
  */
-import { parseProgress, type Progress } from '@coracle/coordination'
+import { parseProgress, type Progress } from '@coracle/coordination/internal'
 import { Code, type EtcdClient } from '@coracle/etcd-client'
 import { toLatin1 } from '../base/bytes.ts'
 import { nullIf } from '../follow/source.ts'

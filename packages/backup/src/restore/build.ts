@@ -5,7 +5,7 @@
 import { toBigInt, toSafeInteger } from '@coracle/etcd-protocol'
 import { type Event, Event_EventType } from '@coracle/etcd-protocol/wire'
 import type { KvChange, KvContents } from '@coracle/kv-state-machine'
-import { readFully } from '@coracle/storage-file'
+import { readFully } from '@coracle/storage-file/internal'
 import { decodeRecords } from '../archive/records.ts'
 import type { Timeline } from '../archive/timelines.ts'
 import { type Full, type Reader, revisionOf } from './files.ts'

@@ -1,5 +1,5 @@
 /** Checks how up to date a backup is, and whether its newest files are missing. */
-import { BACKUP_KEYS } from '@coracle/etcd-protocol'
+import { BACKUP_KEYS } from '@coracle/etcd-protocol/internal'
 import type { Event } from '@coracle/etcd-protocol/wire'
 import { parseTime } from '../archive/names.ts'
 import type { ChangeRecord } from '../archive/records.ts'

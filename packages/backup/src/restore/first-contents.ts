@@ -1,5 +1,5 @@
 /** Converts a backed-up state into the initial state of a restored cluster. */
-import { BACKUP_KEYS, type BackupStatus } from '@coracle/etcd-protocol'
+import { BACKUP_KEYS, type BackupStatus } from '@coracle/etcd-protocol/internal'
 import type { KvContents } from '@coracle/kv-state-machine'
 import type { Timeline } from '../archive/timelines.ts'
 import type { Moment } from '../base/error.ts'
@@ -22,7 +22,7 @@ export function toFirstContents(saved: KvContents, revision: number): KvContents
  *
  * @internal
  */
-export function skipTo(revision: number, saved: KvContents): KvContents {
+function skipTo(revision: number, saved: KvContents): KvContents {
   return revision === saved.revision ? saved : { ...saved, revision, compactRevision: revision }
 }
 

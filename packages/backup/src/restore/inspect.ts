@@ -1,5 +1,5 @@
 /** Archive listing and verification. */
-import { encodeSnapshot } from '@coracle/kv-state-machine'
+import { encodeSnapshot } from '@coracle/kv-state-machine/internal'
 import { checkInteger } from '@coracle/raft-core/checks'
 import type { Header } from '../archive/archive.ts'
 import type { ArchiveFile } from '../archive/names.ts'

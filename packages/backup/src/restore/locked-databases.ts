@@ -1,5 +1,5 @@
 /** Detects `@coracle/tables` databases that an in-place restore had locked at the restore point. */
-import { CLOSED_CATALOG, TablesLayout } from '@coracle/etcd-protocol'
+import { CLOSED_CATALOG, TablesLayout } from '@coracle/etcd-protocol/internal'
 import type { KvChange } from '@coracle/kv-state-machine'
 
 const LOCK = Buffer.from(CLOSED_CATALOG)

@@ -1,5 +1,5 @@
 /** Opens the cluster state at a restore point. */
-import { etcdSnapshotPieces } from '@coracle/etcd-api'
+import { etcdSnapshotPieces } from '@coracle/etcd-api/internal'
 import type { KvContents } from '@coracle/kv-state-machine'
 import { nextTurn } from '@coracle/raft-core/internal'
 import { checkInteger, checkObject, warnUnknownOptions } from '@coracle/raft-core/checks'

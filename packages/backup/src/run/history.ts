@@ -6,8 +6,9 @@
  */
 import { createHash } from 'node:crypto'
 import { Code, type EtcdClient, type Pair } from '@coracle/etcd-client'
-import { hasCode } from '@coracle/etcd-client/carrier'
-import { BACKUP_KEYS, toSafeInteger, toUnsigned, UNKNOWN_CLUSTER_ID } from '@coracle/etcd-protocol'
+import { hasCode } from '@coracle/etcd-client/internal'
+import { toSafeInteger, toUnsigned } from '@coracle/etcd-protocol'
+import { BACKUP_KEYS, UNKNOWN_CLUSTER_ID } from '@coracle/etcd-protocol/internal'
 import type { Header, WriteSample } from '../archive/archive.ts'
 
 /**

@@ -1,7 +1,8 @@
 /** Backup agent options and shared context. */
 import type { EtcdClient } from '@coracle/etcd-client'
 import { checkInteger, checkOptional } from '@coracle/raft-core/checks'
-import { consoleLog, guardLog, type Log } from '@coracle/raft-core/log'
+import { guardLog } from '@coracle/raft-core/internal'
+import { consoleLog, type Log } from '@coracle/raft-core/log'
 import type { Archive } from '../archive/archive.ts'
 import {
   type ArchiveOptions,

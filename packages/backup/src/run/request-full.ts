@@ -2,7 +2,7 @@
 import { setTimeout } from 'node:timers/promises'
 import { coordination } from '@coracle/coordination'
 import type { CallOptions, EtcdClient } from '@coracle/etcd-client'
-import { BACKUP_KEYS } from '@coracle/etcd-protocol'
+import { BACKUP_KEYS } from '@coracle/etcd-protocol/internal'
 import { checkMethods, checkObject, warnUnknownOptions } from '@coracle/raft-core/checks'
 import { AbortScope } from '@coracle/raft-core/internal'
 import { BackupError } from '../base/error.ts'

@@ -1,6 +1,6 @@
 /** Health checks and failover performed by standby agents. */
 import { coordination } from '@coracle/coordination'
-import { BACKUP_KEYS, type BackupStatus } from '@coracle/etcd-protocol'
+import { BACKUP_KEYS, type BackupStatus } from '@coracle/etcd-protocol/internal'
 import { sleepOrThrow } from '../base/clock.ts'
 import { describe } from '../base/error.ts'
 import { untilAborted } from '../base/tasks.ts'

@@ -2,7 +2,7 @@
  * Decides how a newly elected agent starts. It can resume the existing backup, take a new full
  * backup, or start a new timeline.
  */
-import type { BackupStatus } from '@coracle/etcd-protocol'
+import type { BackupStatus } from '@coracle/etcd-protocol/internal'
 import { type Header, type Origin, trackClock } from '../archive/archive.ts'
 import { remainingMs } from '../archive/heartbeat.ts'
 import { type ArchiveFile, formatName, formatTimeline, parseTime } from '../archive/names.ts'

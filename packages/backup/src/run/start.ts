@@ -1,7 +1,7 @@
 /** Backup agent lifecycle: leader election, backup sessions and restart after failures. */
 import { coordination, type Grant } from '@coracle/coordination'
 import type { CallOptions, EtcdClient } from '@coracle/etcd-client'
-import { BACKUP_KEYS } from '@coracle/etcd-protocol'
+import { BACKUP_KEYS } from '@coracle/etcd-protocol/internal'
 import { checkMethods, warnUnknownOptions } from '@coracle/raft-core/checks'
 import { openArchive } from '../archive/open.ts'
 import { type Clock, sleepOrThrow, within } from '../base/clock.ts'

@@ -1,7 +1,7 @@
 /** The status key, where the active agent publishes backup progress. */
 import type { Grant } from '@coracle/coordination'
 import type { CallOptions, Condition, EtcdClient } from '@coracle/etcd-client'
-import { BACKUP_KEYS, type BackupStatus, parseBackupStatus } from '@coracle/etcd-protocol'
+import { BACKUP_KEYS, type BackupStatus, parseBackupStatus } from '@coracle/etcd-protocol/internal'
 import type { WriteSample } from '../archive/archive.ts'
 import { sleepOrThrow } from '../base/clock.ts'
 import { HistoryError, toWriteSample } from './history.ts'

@@ -3,7 +3,7 @@
  * large to sort in memory.
  */
 import { deflateRawSync, inflateRawSync } from 'node:zlib'
-import { readFully } from '@coracle/storage-file'
+import { readFully } from '@coracle/storage-file/internal'
 import { spool } from '../base/spool.ts'
 
 /**

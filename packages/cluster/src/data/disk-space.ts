@@ -1,5 +1,5 @@
-import { type DiskSpace, diskSpace } from '@coracle/storage-file'
 import type { Log } from '@coracle/raft-core/log'
+import { diskSpace, type DiskSpace } from '@coracle/storage-file/internal'
 
 /**
  * Creates a `DiskSpace` that pauses writes and logs an error when the disk is full or the process

@@ -1,6 +1,6 @@
 import type { ReadOptions } from '@coracle/raft-core'
 import { checkMethods, checkString } from '@coracle/raft-core/checks'
-import { saveFile } from '@coracle/storage-file'
+import { saveFile } from '@coracle/storage-file/internal'
 
 /**
  * Saves a backup of `member` to the file at `path`, and resolves once the file is durable. An

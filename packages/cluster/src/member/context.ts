@@ -1,5 +1,5 @@
 import { type Peer, RaftError } from '@coracle/raft-core'
-import type { DiskSpace } from '@coracle/storage-file'
+import type { DiskSpace } from '@coracle/storage-file/internal'
 import type { MemberData } from '../data/member-data.ts'
 import type { Settings } from '../options.ts'
 import type { Contacts } from './contacts.ts'

@@ -1,6 +1,7 @@
 import { resolve } from 'node:path'
 import { StorageError } from '@coracle/raft-core'
-import { type DiskSpace, type FileStorage, fileStorage } from '@coracle/storage-file'
+import { type FileStorage, fileStorage } from '@coracle/storage-file'
+import type { DiskSpace } from '@coracle/storage-file/internal'
 import { loggedDiskSpace } from '../data/disk-space.ts'
 import { MemberData } from '../data/member-data.ts'
 import type { ClusterOptions, MemberOptions, Settings } from '../options.ts'

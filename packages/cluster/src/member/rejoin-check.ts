@@ -1,6 +1,9 @@
 import { RaftError } from '@coracle/raft-core'
-import { type RejectionRecord, withoutRejection } from '@coracle/raft-core/internal'
-import { describeFailedLookup } from '@coracle/raft-core/transport'
+import {
+  describeFailedLookup,
+  type RejectionRecord,
+  withoutRejection,
+} from '@coracle/raft-core/internal'
 import type { Network } from '../network/network.ts'
 import {
   hasData,

@@ -1,8 +1,10 @@
 /** Runs a continuous backup agent in each member. */
-import { type BackupOptions, prepareBackup, type RunningBackup } from '@coracle/backup'
+import type { BackupOptions, RunningBackup } from '@coracle/backup'
+import { prepareBackup } from '@coracle/backup/internal'
 import type { ClusterOptions } from '@coracle/cluster'
 import type { EmbeddedServer } from '@coracle/etcd-api'
-import { checkObject, checkString, copyOptions } from '@coracle/raft-core/checks'
+import { checkObject, checkString } from '@coracle/raft-core/checks'
+import { copyOptions } from '@coracle/raft-core/internal'
 
 const OPTIONS = [
   'to',

@@ -1,7 +1,8 @@
 /** Readers for the supported backup file formats. */
 import { createHash } from 'node:crypto'
-import { readRange } from '@coracle/backup'
-import { type BackupInfo, BackupReader, findFormat } from '@coracle/cluster'
+import { readRange } from '@coracle/backup/internal'
+import type { BackupInfo } from '@coracle/cluster'
+import { BackupReader, findFormat } from '@coracle/cluster/internal'
 import {
   decodeSnapshotInfo,
   describeEtcdDatabase,
@@ -12,16 +13,11 @@ import {
   readEtcdDatabase,
   SNAPSHOT_BLOCK_BYTES,
   SNAPSHOT_DIGEST_BYTES,
-} from '@coracle/etcd-api'
-import {
-  crc32c,
-  decodeSnapshot,
-  type KvContents,
-  type KvStateMachine,
-  kvStateMachine,
-} from '@coracle/kv-state-machine'
+} from '@coracle/etcd-api/internal'
+import { type KvContents, type KvStateMachine, kvStateMachine } from '@coracle/kv-state-machine'
+import { crc32c, decodeSnapshot } from '@coracle/kv-state-machine/internal'
 import { wrongBackupError } from '@coracle/raft-core/internal'
-import { readFully } from '@coracle/storage-file'
+import { readFully } from '@coracle/storage-file/internal'
 
 /**
  * A backup in any format. Its file must stay open while it is used.

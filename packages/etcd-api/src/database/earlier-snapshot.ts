@@ -3,7 +3,8 @@
  * multiple of 512 bytes, and a SHA-256 checksum of the preceding bytes.
  */
 import { checkBytes } from '@coracle/raft-core/checks'
-import { CodecError, Reader } from '@coracle/raft-core/codec'
+import { CodecError } from '@coracle/raft-core/codec'
+import { Reader } from '@coracle/raft-core/internal'
 
 export const SNAPSHOT_BLOCK_BYTES = 512
 

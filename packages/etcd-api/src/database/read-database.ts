@@ -1,6 +1,7 @@
 /** Reads an etcd database from a data directory or a snapshot. */
 import { type BoltBucket, type BoltSource, checkBolt, openBolt } from '@coracle/bolt-file'
-import { crc32c, type KvChange, type KvContents } from '@coracle/kv-state-machine'
+import type { KvChange, KvContents } from '@coracle/kv-state-machine'
+import { crc32c } from '@coracle/kv-state-machine/internal'
 import { checkObject } from '@coracle/raft-core/checks'
 import { LiveKeys } from './live-keys.ts'
 import { decodeAlarm, decodeChange, decodeLease, decodeRole, decodeUser } from './records.ts'

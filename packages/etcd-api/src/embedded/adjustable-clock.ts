@@ -1,4 +1,4 @@
-import type { Environment as ClientEnvironment } from '@coracle/etcd-client/carrier'
+import type { Environment as ClientEnvironment } from '@coracle/etcd-client/internal'
 import type { Environment } from '@coracle/raft-core'
 import { runAfter } from '@coracle/raft-core/internal'
 

@@ -6,12 +6,13 @@ import type { ClientOptions, EtcdClient } from '@coracle/etcd-client'
 import {
   type Carrier,
   CLIENT_OPTIONS,
+  clientOver,
   type Connection,
   NotSentError,
-  clientOver,
-} from '@coracle/etcd-client/carrier'
+} from '@coracle/etcd-client/internal'
 import type { Environment } from '@coracle/raft-core'
-import { copyOptions, warnUnknownOptions } from '@coracle/raft-core/checks'
+import { warnUnknownOptions } from '@coracle/raft-core/checks'
+import { copyOptions } from '@coracle/raft-core/internal'
 import { stopped } from '../protocol/errors.ts'
 import type { Member } from './member.ts'
 import { AdjustableClock } from './adjustable-clock.ts'

@@ -2,9 +2,9 @@
  * Embeds a server in each replica of a service. The cluster is injected, so this package does not
  * depend on a peer transport.
  */
-import { UNKNOWN_CLUSTER_ID } from '@coracle/etcd-protocol'
+import { UNKNOWN_CLUSTER_ID } from '@coracle/etcd-protocol/internal'
 import { type KvResult, kvStateMachine } from '@coracle/kv-state-machine'
-import { guardRevisions } from '@coracle/kv-state-machine/maintenance'
+import { guardRevisions } from '@coracle/kv-state-machine/internal'
 import {
   type ClusterId,
   type Environment,
@@ -13,8 +13,8 @@ import {
   type StartNodeOptions,
   systemEnvironment,
 } from '@coracle/raft-core'
-import { sleep } from '@coracle/raft-core/internal'
-import { checkFunction, copyOptions, omitUndefined } from '@coracle/raft-core/checks'
+import { copyOptions, sleep } from '@coracle/raft-core/internal'
+import { checkFunction, omitUndefined } from '@coracle/raft-core/checks'
 import { hasUnappliedAuthChange } from '../services/access/unapplied-auth.ts'
 import { etcdMetrics } from '../services/metrics/etcd-metrics.ts'
 import { memberIdOf } from '../protocol/ids.ts'

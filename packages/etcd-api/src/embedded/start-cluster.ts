@@ -1,7 +1,8 @@
 /** An in-process test cluster whose members can be stopped, restarted and partitioned. */
 import type { EtcdClient } from '@coracle/etcd-client'
 import { systemEnvironment } from '@coracle/raft-core'
-import { checkArray, checkInteger, copyOptions } from '@coracle/raft-core/checks'
+import { checkArray, checkInteger } from '@coracle/raft-core/checks'
+import { copyOptions } from '@coracle/raft-core/internal'
 import type { EtcdId } from '../protocol/ids.ts'
 import { SERVER_OPTIONS, warnUnknownServerOptions } from '../services/options/unknown-options.ts'
 import { Clients } from './clients.ts'

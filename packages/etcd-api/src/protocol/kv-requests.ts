@@ -5,7 +5,8 @@
 import { toBigInt, toSafeInteger } from '@coracle/etcd-protocol'
 import * as wire from '@coracle/etcd-protocol/wire'
 import type * as kv from '@coracle/kv-state-machine'
-import { checkDeleteRange, checkPut, checkTxn, checkTxnInBatches } from '@coracle/kv-state-machine'
+import { checkDeleteRange, checkPut, checkTxn } from '@coracle/kv-state-machine'
+import { checkTxnInBatches } from '@coracle/kv-state-machine/internal'
 import * as errors from './errors.ts'
 
 const LONG_TXN_OPS = 2_000

@@ -1,10 +1,10 @@
 /** All methods of the etcd v3 API, for any transport. */
-import type { LocalMember } from '@coracle/etcd-client/carrier'
+import type { LocalMember } from '@coracle/etcd-client/internal'
 import { METHODS } from '@coracle/etcd-protocol'
 import type { AlarmType } from '@coracle/kv-state-machine'
-import { autoCompactor } from '@coracle/kv-state-machine/maintenance'
+import { autoCompactor } from '@coracle/kv-state-machine/internal'
 import type { Closable, NodeId } from '@coracle/raft-core'
-import { copyOptions } from '@coracle/raft-core/checks'
+import { copyOptions } from '@coracle/raft-core/internal'
 import { authService } from './auth/auth-service.ts'
 import { serviceContext } from './context/context.ts'
 import type { ForwardedAnswer } from './options/forwarding.ts'

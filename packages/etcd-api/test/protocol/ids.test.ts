@@ -1,5 +1,6 @@
 import { describe, expect, test } from 'vitest'
-import { clusterId, memberId, memberIdOf, nodeIdOf } from '../../src/index.ts'
+import { clusterId, memberId } from '../../src/index.ts'
+import { memberIdOf, nodeIdOf } from '../../src/protocol/ids.ts'
 
 describe('ids are computed as in etcd', () => {
   test("the default configuration produces etcd's well-known member and cluster ids", () => {

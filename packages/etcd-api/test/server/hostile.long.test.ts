@@ -2,7 +2,7 @@
 import { Agent, request } from 'node:http'
 import { setTimeout } from 'node:timers/promises'
 import { codecNamed, METHODS } from '@coracle/etcd-protocol'
-import { type Random, seededRandom } from '@coracle/raft-core/conformance'
+import { type Random, seededRandom } from '@coracle/raft-core/internal'
 import { collectGarbage } from '@coracle/tooling-test-support'
 import { afterAll, beforeAll, expect, test } from 'vitest'
 import { type EtcdServer, startServer } from '../../src/index.ts'

@@ -1,6 +1,6 @@
 /** Tests the proto3 JSON mapping with every message type and with malformed input. */
 import { codecNamed, codecOf, fromBigInt, MESSAGES, METHODS } from '@coracle/etcd-protocol'
-import { type Random, seededRandom } from '@coracle/raft-core/conformance'
+import { type Random, seededRandom } from '@coracle/raft-core/internal'
 import * as fc from 'fast-check'
 import protobuf, { type Field } from 'protobufjs'
 import { describe, expect, test } from 'vitest'

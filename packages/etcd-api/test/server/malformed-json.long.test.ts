@@ -1,5 +1,6 @@
 /** Every gateway route must reject malformed bodies cheaply. */
-import { enumOf, type FieldSchema, fieldsOf, METHODS } from '@coracle/etcd-protocol'
+import { type FieldSchema, METHODS } from '@coracle/etcd-protocol'
+import { enumOf, fieldsOf } from '@coracle/etcd-protocol/internal'
 import { COSTLY_JSON, countAllocatedBytes } from '@coracle/tooling-test-support'
 import * as fc from 'fast-check'
 import { afterAll, beforeAll, expect, test } from 'vitest'

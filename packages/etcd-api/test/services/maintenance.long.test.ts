@@ -1,15 +1,11 @@
 import { createHash } from 'node:crypto'
 import { codecOf } from '@coracle/etcd-protocol'
 import type { SnapshotResponse } from '@coracle/etcd-protocol/wire'
-import {
-  encodeCommand,
-  encodeSnapshot,
-  kvStateMachine,
-  type KvStateMachine,
-} from '@coracle/kv-state-machine'
+import { encodeCommand, kvStateMachine, type KvStateMachine } from '@coracle/kv-state-machine'
+import { encodeSnapshot } from '@coracle/kv-state-machine/internal'
 import { bootstrapMembership, RaftError } from '@coracle/raft-core'
 import { afterEach, beforeEach, describe, expect, test } from 'vitest'
-import { describeEtcdDatabase, readEtcdDatabase } from '../../src/index.ts'
+import { describeEtcdDatabase, readEtcdDatabase } from '../../src/database/read-database.ts'
 import { fillWithEverything, inMemory } from '../support/databases.ts'
 import { type Harness, MEMBER_ID, startHarness, text, wireId } from '../support/harness.ts'
 

@@ -1,6 +1,6 @@
 import { once } from 'node:events'
 import { METHODS } from '@coracle/etcd-protocol'
-import { seededRandom } from '@coracle/raft-core/conformance'
+import { seededRandom } from '@coracle/raft-core/internal'
 import { LONG } from '@coracle/tooling-vitest/long'
 import { afterAll, beforeAll, describe, expect, test } from 'vitest'
 import { type Harness, MEMBER_ID, wireId, startHarness, text } from '../support/harness.ts'

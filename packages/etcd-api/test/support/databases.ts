@@ -1,6 +1,6 @@
 /** In-memory databases and a fixture that covers every record type. */
 import { type AuthRequest, encodeCommand, type KvStateMachine } from '@coracle/kv-state-machine'
-import type { EtcdDatabaseFile } from '../../src/index.ts'
+import type { EtcdDatabaseFile } from '../../src/database/read-database.ts'
 import { text } from './harness.ts'
 
 export function inMemory(bytes: Uint8Array): EtcdDatabaseFile {

@@ -1,5 +1,5 @@
 /** Random requests of every kind, valid and invalid, reproducible by seed. */
-import type { Random } from '@coracle/raft-core/conformance'
+import type { Random } from '@coracle/raft-core/internal'
 import { text, wireId } from './harness.ts'
 
 /**

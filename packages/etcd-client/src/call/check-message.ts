@@ -1,6 +1,6 @@
 /** Checks a message against the schema. */
 import { types } from 'node:util'
-import { enumOf, fieldsOf } from '@coracle/etcd-protocol'
+import { enumOf, fieldsOf } from '@coracle/etcd-protocol/internal'
 import { checkNames, flag, integer, list, text, wrongType } from '../arguments.ts'
 
 /** Throws a TypeError with the field path if a field is unknown or has the wrong type. */

@@ -2,7 +2,7 @@
  * Restricts a client to a key prefix. Keys are translated at the codec boundary, so all calls,
  * including raw calls, use unprefixed keys.
  */
-import { enumOf, fieldsOf } from '@coracle/etcd-protocol'
+import { enumOf, fieldsOf } from '@coracle/etcd-protocol/internal'
 import { endOfPrefix, ZERO } from '../key-order.ts'
 
 /**

@@ -2,8 +2,9 @@
  * Resumable watches. Each watch uses a separate stream, with independent backpressure and
  * authentication.
  */
-import { Code, type Init, toUnsigned, UNKNOWN_CLUSTER_ID } from '@coracle/etcd-protocol'
+import { Code, type Init, toUnsigned } from '@coracle/etcd-protocol'
 import { EtcdError, invalidAuthToken, permissionDenied } from '@coracle/etcd-protocol/errors'
+import { UNKNOWN_CLUSTER_ID } from '@coracle/etcd-protocol/internal'
 import {
   type WatchCreateRequest,
   WatchCreateRequest_FilterType,

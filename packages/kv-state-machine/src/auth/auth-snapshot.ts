@@ -1,4 +1,5 @@
-import { CodecError, type Reader, type Writer } from '@coracle/raft-core/codec'
+import { CodecError } from '@coracle/raft-core/codec'
+import type { Reader, Writer } from '@coracle/raft-core/internal'
 import { readRole, readUser, writeRole, writeUser } from '../commands/auth-codec.ts'
 import { type AuthStore, byText } from './auth-store.ts'
 import type { AuthState } from '../commands/auth-types.ts'

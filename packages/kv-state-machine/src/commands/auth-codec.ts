@@ -1,4 +1,4 @@
-import type { Reader, Writer } from '@coracle/raft-core/codec'
+import type { Reader, Writer } from '@coracle/raft-core/internal'
 import { requireOneOf } from './arguments.ts'
 import { pick } from './codes.ts'
 import type { KeyInterval } from './types.ts'

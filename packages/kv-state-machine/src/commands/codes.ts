@@ -2,7 +2,8 @@
  * Helpers that decode the version, type and flag bytes of a command. An unrecognised value means
  * that a newer release wrote the command.
  */
-import { CodecError, type Reader } from '@coracle/raft-core/codec'
+import { CodecError } from '@coracle/raft-core/codec'
+import type { Reader } from '@coracle/raft-core/internal'
 
 const UNKNOWN_CODE = 'a code from a newer release'
 

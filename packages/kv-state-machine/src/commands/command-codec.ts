@@ -1,5 +1,6 @@
 import { checkArray, checkBytes, checkObject } from '@coracle/raft-core/checks'
-import { CodecError, Reader, Writer } from '@coracle/raft-core/codec'
+import { CodecError } from '@coracle/raft-core/codec'
+import { Reader, Writer } from '@coracle/raft-core/internal'
 import {
   completeDeleteRange,
   completePut,

@@ -2,7 +2,7 @@
  * Fast path for small in-process reads. Returns keys and values as strings, and caches the decoded
  * strings.
  */
-import { assert } from '@coracle/raft-core'
+import { assert } from '@coracle/raft-core/internal'
 import type { Page } from '../engine/index/page.ts'
 import { findPage } from '../engine/index/tree.ts'
 import type { KeyValue } from '../engine/key-value.ts'

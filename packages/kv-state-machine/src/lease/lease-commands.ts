@@ -1,4 +1,4 @@
-import { catchRejection, warnOfFailure } from '@coracle/raft-core/checks'
+import { catchRejection, warnOfFailure } from '@coracle/raft-core/internal'
 import { failure } from '../commands/failure.ts'
 import type { Store } from '../engine/mvcc/store.ts'
 import { mapped, type Task } from '../tasks/task.ts'

@@ -1,9 +1,5 @@
-import {
-  assert,
-  type DurableStateMachine,
-  type SnapshotMeta,
-  type StoredSnapshot,
-} from '@coracle/raft-core'
+import type { DurableStateMachine, SnapshotMeta, StoredSnapshot } from '@coracle/raft-core'
+import { assert } from '@coracle/raft-core/internal'
 import type { Checkpoints, StoredCheckpoint } from '../engine/checkpoint/checkpoints.ts'
 import {
   JobThrottler,

@@ -6,13 +6,11 @@ import {
   type StateFiles,
   StorageError,
 } from '@coracle/raft-core'
-import { bindContext } from '@coracle/raft-core/internal'
+import { bindContext, guardCallback, warnOfFailure } from '@coracle/raft-core/internal'
 import {
   checkMethods,
   checkObject,
   checkOptional,
-  guardCallback,
-  warnOfFailure,
   warnUnknownOptions,
 } from '@coracle/raft-core/checks'
 import type { KvResult } from '../commands/types.ts'

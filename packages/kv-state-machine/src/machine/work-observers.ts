@@ -1,4 +1,4 @@
-import { catchRejection, warnOfFailure } from '@coracle/raft-core/checks'
+import { catchRejection, warnOfFailure } from '@coracle/raft-core/internal'
 import type { KvCommand } from '../commands/types.ts'
 
 /** An observable operation: a command or a range read. */

@@ -1,4 +1,5 @@
-import { type Warn, warnUnknownOptions } from '@coracle/raft-core/checks'
+import { warnUnknownOptions } from '@coracle/raft-core/checks'
+import type { Warn } from '@coracle/raft-core/internal'
 
 /** Auto-compaction options. */
 

@@ -1,5 +1,6 @@
 /** Migration commands and their log encoding. */
-import { CodecError, Reader, Writer } from '@coracle/raft-core/codec'
+import { CodecError } from '@coracle/raft-core/codec'
+import { Reader, Writer } from '@coracle/raft-core/internal'
 import { crc32c } from '../bytes/crc32c.ts'
 import { encodeRecordCommand, MIGRATION_RECORDS } from '../cluster/record-codec.ts'
 import { PRESENT } from '../cluster/records.ts'

@@ -1,17 +1,12 @@
 /** Keeps revisions unique across a recovery or a restore, which can lose acknowledged writes. */
 import {
-  assert,
   type Environment,
   type FirstCommands,
   type RecoveredData,
   systemEnvironment,
 } from '@coracle/raft-core'
-import {
-  checkInteger,
-  checkObject,
-  describeUnknownOption,
-  omitUndefined,
-} from '@coracle/raft-core/checks'
+import { checkInteger, checkObject, omitUndefined } from '@coracle/raft-core/checks'
+import { assert, describeUnknownOption } from '@coracle/raft-core/internal'
 import { encodeCommand, ownCommand } from '../commands/command-codec.ts'
 import type { Alarm } from '../commands/types.ts'
 import type { DurableKvStateMachine } from '../machine/durable-state-machine.ts'

@@ -5,9 +5,8 @@ import {
   type RestoreNodeOptions,
   type Storage,
 } from '@coracle/raft-core'
-import { copyOptions } from '@coracle/raft-core/checks'
 import { CodecError } from '@coracle/raft-core/codec'
-import { RESTORE_OPTIONS } from '@coracle/raft-core/internal'
+import { copyOptions, RESTORE_OPTIONS } from '@coracle/raft-core/internal'
 import { bumpRevision } from './bump-revision.ts'
 
 /**

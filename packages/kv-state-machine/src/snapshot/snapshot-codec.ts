@@ -1,4 +1,5 @@
-import { CodecError, Reader, Writer } from '@coracle/raft-core/codec'
+import { CodecError } from '@coracle/raft-core/codec'
+import { Reader, Writer } from '@coracle/raft-core/internal'
 import { authBlocks, loadAuthBlock } from '../auth/auth-snapshot.ts'
 import { AuthStore, loadAuth } from '../auth/auth-store.ts'
 import { ByteQueue } from '../bytes/byte-queue.ts'

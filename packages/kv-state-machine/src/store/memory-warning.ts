@@ -1,5 +1,5 @@
 /** Warns before the in-memory stores of a process exhaust its memory. All members would do so together. */
-import type { SafeWarn } from '@coracle/raft-core/checks'
+import type { SafeWarn } from '@coracle/raft-core/internal'
 import type { KvStateMachine } from '../machine/contract.ts'
 import { followChanges } from '../maintenance/follow-changes.ts'
 

@@ -1,4 +1,4 @@
-import type { SafeWarn } from '@coracle/raft-core/checks'
+import type { SafeWarn } from '@coracle/raft-core/internal'
 
 const WARNING_PERCENT = 80
 /** Much lower, so that periodic compaction rarely causes the warning to repeat. */

@@ -1,4 +1,4 @@
-import { assert } from '@coracle/raft-core'
+import { assert } from '@coracle/raft-core/internal'
 import type { Store } from '../engine/mvcc/store.ts'
 import type { IoTask } from '../tasks/task.ts'
 import {

@@ -1,4 +1,4 @@
-import { assert } from '@coracle/raft-core'
+import { assert } from '@coracle/raft-core/internal'
 import { FETCH_BYTES } from '../engine/log/record-list.ts'
 import type { Store } from '../engine/mvcc/store.ts'
 import type { Sequence } from '../engine/ref.ts'

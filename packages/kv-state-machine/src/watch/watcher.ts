@@ -1,11 +1,5 @@
-import { assert } from '@coracle/raft-core'
-import {
-  catchRejection,
-  checkFunction,
-  checkMethods,
-  guardCallback,
-  warnOfFailure,
-} from '@coracle/raft-core/checks'
+import { checkFunction, checkMethods } from '@coracle/raft-core/checks'
+import { assert, catchRejection, guardCallback, warnOfFailure } from '@coracle/raft-core/internal'
 import { completeRangeEnd, completeNumber } from '../commands/arguments.ts'
 import type { Init } from '../commands/inits.ts'
 import { RoundRobin } from './round-robin.ts'

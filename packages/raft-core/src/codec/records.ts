@@ -24,7 +24,7 @@ import { CodecError, Reader, Writer } from './bytes.ts'
 import { readIds, writeIds } from './ids.ts'
 
 /** The record format version used for encoding. */
-export const RECORD_VERSION = 1
+const RECORD_VERSION = 1
 
 /** The size of an encoded entry without its data, in bytes. */
 export const ENTRY_OVERHEAD_BYTES = 22

@@ -16,4 +16,3 @@ export {
   type DurableStateMachineConformance,
 } from './durable-state-machine.ts'
 export { stateMachineConformance, type StateMachineConformance } from './state-machine.ts'
-export { type Random, seededRandom } from './check.ts'

@@ -1,5 +1,6 @@
-import { isBytes, wrongType } from '../checks.ts'
+import { wrongType } from '../checks.ts'
 import { recognizeCopies } from '../package-instances.ts'
+import { isBytes } from '../type-of.ts'
 import type { StateMachine } from './state-machine.ts'
 
 /** `snapshot` returned the wrong type. Unlike a failed read, this is never temporary. */

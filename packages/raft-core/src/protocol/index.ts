@@ -10,5 +10,3 @@ export {
   type RaftInit,
   type ReadOutcome,
 } from './raft.ts'
-export { stateOf } from './inspect.ts'
-export { CheckedRaft } from './checked-raft.ts'

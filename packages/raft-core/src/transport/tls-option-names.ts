@@ -1,4 +1,4 @@
-import { copyOptions } from '../checks.ts'
+import { copyOptions } from '../copy-options.ts'
 import { type Warn, warnUnknownOptions } from '../warnings.ts'
 
 /** The options of Node's secure contexts, TLS servers and TLS sockets. */

@@ -1,7 +1,7 @@
 import { describe, expect, onTestFinished, test, vi } from 'vitest'
 import { Disk } from '../support/disk.ts'
 import { InvariantError, RaftError } from '../../src/errors.ts'
-import { CheckedRaft } from '../../src/protocol/index.ts'
+import { CheckedRaft } from '../../src/protocol/checked-raft.ts'
 import { only, text, voters } from '../support/messages.ts'
 import { type ListMachine, TestStorage, watchOutcome, World } from '../support/world.ts'
 

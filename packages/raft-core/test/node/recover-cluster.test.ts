@@ -182,7 +182,7 @@ describe('recoverCluster validation', () => {
   test('rejects a node that had already been removed from the cluster', async () => {
     const disk = diskWith({ term: 2, terms: [2] })
     const removal = { ...commands(3, 2)[0]!, type: 'membership' as const }
-    const { encodeMembership } = await import('../../src/codec/index.ts')
+    const { encodeMembership } = await import('../../src/codec/records.ts')
     const entries = [{ ...removal, data: encodeMembership(without('a')) }]
     disk.append({ reset: null, entries, hardState: null })
     await expect(recover(disk)).rejects.toThrow('a is not a member')

@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest'
 import { commitUpTo } from '../../src/protocol/commit.ts'
-import { stateOf } from '../../src/protocol/index.ts'
+import { stateOf } from '../../src/protocol/inspect.ts'
 import { checkStep, summarize } from '../../src/protocol/invariants.ts'
 import { server } from '../support/server.ts'
 

@@ -6,7 +6,7 @@ import {
   needsNoTicks,
   ticksUntilWork,
 } from '../../src/protocol/idle.ts'
-import { stateOf } from '../../src/protocol/index.ts'
+import { stateOf } from '../../src/protocol/inspect.ts'
 import type { Role } from '../../src/trace.ts'
 import {
   commands,

@@ -7,8 +7,8 @@ import {
   type Transport,
   type TransportHandlers,
 } from '../../src/index.ts'
-import { sleep, unlessAborted } from '../../src/internal.ts'
 import { untilAborted } from '../../src/node/snapshots/snapshot-stream.ts'
+import { sleep, unlessAborted } from '../../src/waiting.ts'
 import { macrotask } from '../support/world.ts'
 
 let current: Environment | undefined

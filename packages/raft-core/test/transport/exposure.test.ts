@@ -1,5 +1,6 @@
 import { describe, expect, test } from 'vitest'
-import { peerTransport, resolveNetworkOptions } from '../../src/transport/index.ts'
+import { resolveNetworkOptions } from '../../src/transport/index.ts'
+import { peerTransport } from '../../src/transport/peer-transport.ts'
 import { PFX, ROOT } from './pfx.ts'
 
 const ANYWHERE = { host: '0.0.0.0', port: 0 }

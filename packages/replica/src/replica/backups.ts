@@ -1,10 +1,5 @@
-import {
-  type BackupInfo,
-  BackupReader,
-  type BackupSource,
-  type RestoreOptions,
-  restoreSnapshot,
-} from '@coracle/cluster'
+import type { BackupInfo, BackupSource, RestoreOptions } from '@coracle/cluster'
+import { BackupReader, restoreSnapshot } from '@coracle/cluster/internal'
 import { LocalState } from '../local/local-state.ts'
 import { type Machine, Versions } from '../machine.ts'
 import { resolveSettings } from '../options.ts'

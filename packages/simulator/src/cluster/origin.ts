@@ -1,5 +1,5 @@
 import type { Membership, Position } from '@coracle/raft-core'
-import { encodeMembership } from '@coracle/raft-core/codec'
+import { encodeMembership } from '@coracle/raft-core/internal'
 import { HEALTHY } from '../disk/conditions.ts'
 import type { Disk } from '../disk/disk.ts'
 

@@ -10,15 +10,13 @@ import {
   type SnapshotMeta,
   type Stored,
 } from '@coracle/raft-core'
+import { crc32, decodeEntry, encodeEntry } from '@coracle/raft-core/codec'
 import {
-  crc32,
-  decodeEntry,
   decodeHardState,
   decodeSnapshotMeta,
-  encodeEntry,
   encodeHardState,
   encodeSnapshotMeta,
-} from '@coracle/raft-core/codec'
+} from '@coracle/raft-core/internal'
 import type { Random } from '../environment/random.ts'
 
 /** A checksum mismatch on read. */

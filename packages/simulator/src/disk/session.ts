@@ -1,6 +1,5 @@
 import {
   type AppendBatch,
-  assert,
   type Entry,
   type LogIndex,
   type Position,
@@ -10,6 +9,7 @@ import {
   type Stored,
   type StoredSnapshot,
 } from '@coracle/raft-core'
+import { assert } from '@coracle/raft-core/internal'
 import type { Random } from '../environment/random.ts'
 import type { VirtualClock } from '../environment/virtual-clock.ts'
 import type { Fault } from '../environment/faults.ts'

@@ -1,5 +1,5 @@
 import { checkStateFileName, type StateFiles, StorageError } from '@coracle/raft-core'
-import { Writer } from '@coracle/raft-core/codec'
+import { Writer } from '@coracle/raft-core/internal'
 import type { Random } from '../environment/random.ts'
 import type { VirtualClock } from '../environment/virtual-clock.ts'
 import type { Fault } from '../environment/faults.ts'

@@ -1,12 +1,12 @@
-import {
-  assert,
-  type Command,
-  type DurableStateMachine,
-  type LogIndex,
-  type SnapshotMeta,
-  type Storage,
-  type StoredSnapshot,
+import type {
+  Command,
+  DurableStateMachine,
+  LogIndex,
+  SnapshotMeta,
+  Storage,
+  StoredSnapshot,
 } from '@coracle/raft-core'
+import { assert } from '@coracle/raft-core/internal'
 import type { VirtualFiles } from '../disk/virtual-files.ts'
 import { type Header, type ObservedMachine, splitHeader } from './observed-machine.ts'
 

@@ -1,5 +1,4 @@
 import {
-  assert,
   type Command,
   type LogIndex,
   RaftError,
@@ -9,6 +8,7 @@ import {
   wrapStateMachine,
   wrapStorage,
 } from '@coracle/raft-core'
+import { assert } from '@coracle/raft-core/internal'
 import { Database } from '../disk/database.ts'
 import type { Disk } from '../disk/disk.ts'
 import type { Fault } from '../environment/faults.ts'

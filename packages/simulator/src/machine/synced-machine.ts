@@ -1,11 +1,11 @@
 import {
-  assert,
   type Command,
   type LogIndex,
   type SnapshotMeta,
   type StateMachine,
   wrapStateMachine,
 } from '@coracle/raft-core'
+import { assert } from '@coracle/raft-core/internal'
 import type { Database } from '../disk/database.ts'
 import { collect, numberOf, type ObservedMachine, replay, splitHeader } from './observed-machine.ts'
 import { NO_DATA, type StateInDatabase, type Version } from './state-in-database.ts'

@@ -1,5 +1,5 @@
 import type { Entry, LogIndex, Membership, Peer } from '@coracle/raft-core'
-import { decodeMembership } from '@coracle/raft-core/codec'
+import { decodeMembership } from '@coracle/raft-core/internal'
 import type { Life, Observer, Violated, WorldView } from './observer.ts'
 
 interface MembershipAt {

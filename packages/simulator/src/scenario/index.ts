@@ -1,6 +1,4 @@
 /** Step-by-step scenario execution for visualisation tools. */
 export type { ScenarioEvent } from './commands.ts'
-export { describe as describeMessage } from './messages.ts'
-export { type ScenarioSection, sectionsOf } from './sections.ts'
 export { type ScenarioStep, type ScenarioStepper, scenarioStepper } from './stepper.ts'
 export type { NodeView } from './view.ts'

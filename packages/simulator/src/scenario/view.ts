@@ -1,5 +1,5 @@
 import type { Entry, LogIndex, Membership, NodeId, Role, Term } from '@coracle/raft-core'
-import { stateOf } from '@coracle/raft-core/protocol'
+import { stateOf } from '@coracle/raft-core/internal'
 import type { ScenarioCluster } from './cluster.ts'
 import type { ScenarioNode } from './node.ts'
 

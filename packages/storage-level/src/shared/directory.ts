@@ -1,6 +1,10 @@
 import { RaftError, StorageError } from '@coracle/raft-core'
-import { type GroupCatalog, INCOMPLETE_COPY } from '@coracle/raft-core/internal'
-import { type Reader, readHardState } from '@coracle/raft-core/codec'
+import {
+  type GroupCatalog,
+  INCOMPLETE_COPY,
+  type Reader,
+  readHardState,
+} from '@coracle/raft-core/internal'
 import type { Batch, Keyspace } from '../database.ts'
 import { closeAfterError } from '../errors.ts'
 import { GarbageCollector, rewriteIfItFits } from '../garbage-collector.ts'

@@ -1,5 +1,5 @@
 import { RaftError, StorageError } from '@coracle/raft-core'
-import type { Reader } from '@coracle/raft-core/codec'
+import type { Reader } from '@coracle/raft-core/internal'
 import type { Batch, Fill, Keyspace } from '../database.ts'
 import type { KeyRange } from '../keys.ts'
 import type { SnapshotFiles } from '../snapshot-files.ts'

@@ -1,11 +1,6 @@
 import { type AsyncStorage, type Closable, RaftError } from '@coracle/raft-core'
-import { checkGroupName, type GroupCatalog } from '@coracle/raft-core/internal'
-import {
-  checkObject,
-  checkOptional,
-  type Warn,
-  warnUnknownOptions,
-} from '@coracle/raft-core/checks'
+import { checkGroupName, type GroupCatalog, type Warn } from '@coracle/raft-core/internal'
+import { checkObject, checkOptional, warnUnknownOptions } from '@coracle/raft-core/checks'
 import { Database, type Keyspace } from '../database.ts'
 import type { Engine } from '../engine.ts'
 import type { FileSystem } from '../file-system.ts'
@@ -112,10 +107,8 @@ export function sharedStorage(
 }
 
 /**
- * Runs the shared storage on an engine without a directory, for the simulator. Without `fileSystem`, all
- * snapshots are in the database.
- *
- * @internal
+ * Runs the shared storage on an engine without a directory, for simulations. Without `fileSystem`,
+ * all snapshots are in the database.
  */
 export function sharedStorageOn(engine: Engine, fileSystem?: FileSystem): SharedLevelStorage {
   return sharedStorage(async () => {

@@ -1,5 +1,5 @@
 /** Runtime argument validation. */
-import { checkType } from '@coracle/etcd-client/carrier'
+import { checkType } from '@coracle/etcd-client/internal'
 
 /** Rejects unknown options, such as a misspelt `unique`, instead of silently ignoring them. */
 export function checkOptions(name: string, options: unknown, known?: readonly string[]): void {

@@ -3,7 +3,7 @@
  * cluster member shares the event loop and would otherwise miss heartbeats. Requests to an embedded
  * member involve no I/O, so awaiting them does not yield to the event loop.
  */
-import type { Clock } from '@coracle/etcd-client/carrier'
+import type { Clock } from '@coracle/etcd-client/internal'
 
 /**
  * How long a task may run before yielding to the event loop. This is well below the 50 ms target

@@ -1,5 +1,5 @@
 /** Promise and retry helpers. */
-import type { Clock } from '@coracle/etcd-client/carrier'
+import type { Clock } from '@coracle/etcd-client/internal'
 import { isTransient } from './errors.ts'
 
 /**

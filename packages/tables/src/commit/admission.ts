@@ -6,7 +6,7 @@
  * load, so the peak can be measured only once the process is saturated. Until then, all
  * transactions are admitted.
  */
-import type { Clock } from '@coracle/etcd-client/carrier'
+import type { Clock } from '@coracle/etcd-client/internal'
 
 interface Sample {
   readonly ms: number

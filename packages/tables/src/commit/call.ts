@@ -1,5 +1,5 @@
 /** The lifecycle of a `transaction` or `read` call. */
-import { captureContext, onAbort } from '@coracle/etcd-client/carrier'
+import { captureContext, onAbort } from '@coracle/etcd-client/internal'
 import { assert } from '../base/assert.ts'
 import type { CallSite } from '../base/call-site.ts'
 import { formatError, TablesError, unknownOutcome } from '../base/errors.ts'

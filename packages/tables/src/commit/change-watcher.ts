@@ -6,7 +6,7 @@
  * restored from a backup with different revisions. Instead, a new watch is opened and the data is
  * read again to check for changes.
  */
-import { AbortScope, detached, onAbort } from '@coracle/etcd-client/carrier'
+import { AbortScope, detached, onAbort } from '@coracle/etcd-client/internal'
 import { isTransient } from '../base/errors.ts'
 import { type Deferred, deferred, RETRY_MS } from '../base/waiting.ts'
 import type { Attempt } from './attempt.ts'

@@ -15,7 +15,7 @@ import {
   isClientShutdown,
   isOutage,
   type TracedOptions,
-} from '@coracle/etcd-client/carrier'
+} from '@coracle/etcd-client/internal'
 
 /**
  * Call options that disable the client's automatic retries. Retrying a commit during an outage

@@ -1,5 +1,5 @@
 /** Commits batches to the cluster, one at a time. */
-import { isFull } from '@coracle/etcd-client/carrier'
+import { isFull } from '@coracle/etcd-client/internal'
 import { assert } from '../base/assert.ts'
 import { isTablesError } from '../base/errors.ts'
 import type { Batch } from './batch.ts'

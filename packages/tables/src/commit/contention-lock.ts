@@ -5,8 +5,8 @@
  * The lock is advisory: commits are still checked for conflicts.
  */
 import { type Coordination, coordination, LockLostError } from '@coracle/coordination'
-import { AbortScope } from '@coracle/etcd-client/carrier'
-import { TablesLayout } from '@coracle/etcd-protocol'
+import { AbortScope } from '@coracle/etcd-client/internal'
+import { TablesLayout } from '@coracle/etcd-protocol/internal'
 import { isTransient } from '../base/errors.ts'
 import { deferred } from '../base/waiting.ts'
 import type { Snapshot } from './snapshot.ts'

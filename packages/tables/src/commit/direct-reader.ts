@@ -9,7 +9,7 @@ import {
   findLocalMember,
   type TextPair,
   type TextRange,
-} from '@coracle/etcd-client/carrier'
+} from '@coracle/etcd-client/internal'
 import type { ClusterLink } from './cluster-link.ts'
 import { type Stored, toMissing } from './stored.ts'
 

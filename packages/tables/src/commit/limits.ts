@@ -3,7 +3,7 @@
  * defaults are assumed unless the `limits` option is set.
  */
 import { Code, type EtcdClient } from '@coracle/etcd-client'
-import { type Clock, hasCode, isOutage } from '@coracle/etcd-client/carrier'
+import { type Clock, hasCode, isOutage } from '@coracle/etcd-client/internal'
 import { FAIL_FAST } from './cluster-link.ts'
 
 export interface Sizes {

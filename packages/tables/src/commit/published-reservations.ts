@@ -2,7 +2,7 @@
  * Stores reservations in the cluster so that other processes can see them. A reservation is an
  * advisory lock on the key ranges that a slow transaction read.
  */
-import { AbortScope, whenAborted } from '@coracle/etcd-client/carrier'
+import { AbortScope, whenAborted } from '@coracle/etcd-client/internal'
 import { isTransient } from '../base/errors.ts'
 import { deferred } from '../base/waiting.ts'
 import { compareKeys, contains, type Range, successor } from '../format/keys.ts'

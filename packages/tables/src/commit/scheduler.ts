@@ -1,7 +1,7 @@
 /**
  * Schedules transactions and queries. Transactions are committed in batches, one batch at a time.
  */
-import { detached, onAbort } from '@coracle/etcd-client/carrier'
+import { detached, onAbort } from '@coracle/etcd-client/internal'
 import { InvariantError } from '../base/assert.ts'
 import { CallSite } from '../base/call-site.ts'
 import { busy, formatError, isTooLarge, isTransient, tooLarge } from '../base/errors.ts'

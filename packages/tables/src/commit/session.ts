@@ -6,7 +6,7 @@ import {
   type Operation,
   type Pair,
 } from '@coracle/etcd-client'
-import { hasCode, isFull } from '@coracle/etcd-client/carrier'
+import { hasCode, isFull } from '@coracle/etcd-client/internal'
 import { assert } from '../base/assert.ts'
 import { unknownOutcome } from '../base/errors.ts'
 import { retryTransient } from '../base/waiting.ts'

@@ -1,5 +1,5 @@
 /** A lazily loaded view of the database at a single revision. */
-import { detached } from '@coracle/etcd-client/carrier'
+import { detached } from '@coracle/etcd-client/internal'
 import { TablesError } from '../base/errors.ts'
 import { type Deferred, deferred, Tasks } from '../base/waiting.ts'
 import type { Range } from '../format/keys.ts'

@@ -1,7 +1,7 @@
 /** Fetches snapshot data, directly from an embedded member if possible and by RPC otherwise. */
 import type { CallOptions, EtcdClient, Operation } from '@coracle/etcd-client'
-import { hasMessage } from '@coracle/etcd-client/carrier'
-import { TablesLayout } from '@coracle/etcd-protocol'
+import { hasMessage } from '@coracle/etcd-client/internal'
+import { TablesLayout } from '@coracle/etcd-protocol/internal'
 import { prefixRange, type Range, successor } from '../format/keys.ts'
 import type { PrefetchedRanges } from './prefetched-ranges.ts'
 import type { Store } from './store.ts'

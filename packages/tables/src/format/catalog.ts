@@ -6,7 +6,7 @@
  * unsupported. The version stays at 1 until the database uses a feature that is incompatible with
  * release 0.3.
  */
-import { CLOSED_CATALOG, TablesLayout } from '@coracle/etcd-protocol'
+import { CLOSED_CATALOG, TablesLayout } from '@coracle/etcd-protocol/internal'
 import { busy, TablesError } from '../base/errors.ts'
 import { formatField, type StoredField } from './fields.ts'
 import { isPlainObject, parseJson } from './json.ts'

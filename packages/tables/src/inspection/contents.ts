@@ -4,7 +4,7 @@
  * The catalog does not list them, because it stores only index definitions. A name is treated as a
  * queue if it has queue metadata (such as `mail.dead/`) or if its first value looks like a job.
  */
-import type { TablesLayout } from '@coracle/etcd-protocol'
+import type { TablesLayout } from '@coracle/etcd-protocol/internal'
 import { toKeyText, toText } from '../format/bytes.ts'
 import {
   type Catalog,

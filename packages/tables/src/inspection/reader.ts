@@ -2,9 +2,9 @@
  * Reads raw database keys, including corrupt entries, without a quorum. Each page is read at a
  * single revision.
  */
-import { TablesLayout } from '@coracle/etcd-protocol'
 import type { CallOptions, EtcdClient, Pair, RangeOptions } from '@coracle/etcd-client'
-import { Clock } from '@coracle/etcd-client/carrier'
+import { Clock } from '@coracle/etcd-client/internal'
+import { TablesLayout } from '@coracle/etcd-protocol/internal'
 
 /** A key range. The bounds can be byte arrays, to support keys that are not valid UTF-8. */
 export interface ByteRange {

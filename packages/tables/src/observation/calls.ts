@@ -2,7 +2,7 @@
 import { tracingChannel } from 'node:diagnostics_channel'
 import { LockLostError } from '@coracle/coordination'
 import { ClientError } from '@coracle/etcd-client'
-import type { Family, Labels, Sample } from '@coracle/etcd-protocol/metrics'
+import type { Family, Labels, Sample } from '@coracle/etcd-protocol/internal'
 import { TablesError, type TablesErrorCode } from '../base/errors.ts'
 import type { Attempt, AttemptCallback } from '../commit/attempt.ts'
 import type { Store } from '../commit/store.ts'

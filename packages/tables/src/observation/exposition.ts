@@ -4,7 +4,7 @@ import {
   formatFamilies,
   type Labels,
   type Sample,
-} from '@coracle/etcd-protocol/metrics'
+} from '@coracle/etcd-protocol/internal'
 
 /**
  * Converts a record to metric samples. For example, the label `state` and the record

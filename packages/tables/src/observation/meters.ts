@@ -1,5 +1,5 @@
 /** The metrics registry for a database. */
-import { AbortScope } from '@coracle/etcd-client/carrier'
+import { AbortScope } from '@coracle/etcd-client/internal'
 import type { Store } from '../commit/store.ts'
 import { Reader } from '../inspection/reader.ts'
 import type { Definitions } from '../options.ts'

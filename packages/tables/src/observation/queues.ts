@@ -1,5 +1,5 @@
 /** Queue metrics: per-process worker counters and cluster-wide job counts. */
-import type { Family } from '@coracle/etcd-protocol/metrics'
+import type { Family } from '@coracle/etcd-protocol/internal'
 import { prefixRange } from '../format/keys.ts'
 import { countByState, fetchOldest } from '../inspection/jobs.ts'
 import type { Reader } from '../inspection/reader.ts'

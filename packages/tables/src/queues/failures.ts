@@ -1,6 +1,6 @@
 /** Retry policy and error recording for failed jobs. */
 import { recognizeCopies } from '@coracle/etcd-client'
-import { checkType } from '@coracle/etcd-client/carrier'
+import { checkType } from '@coracle/etcd-client/internal'
 import { checkOptions } from '../base/checks.ts'
 import { formatError, isTablesError } from '../base/errors.ts'
 import type { Job } from './definition.ts'

@@ -4,7 +4,7 @@
  * atomically.
  */
 import type { CallOptions, Lease } from '@coracle/etcd-client'
-import { AbortScope } from '@coracle/etcd-client/carrier'
+import { AbortScope } from '@coracle/etcd-client/internal'
 import type { Store } from '../commit/store.ts'
 import { encodeKey } from '../format/keys.ts'
 

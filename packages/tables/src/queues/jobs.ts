@@ -1,6 +1,6 @@
 /** The key layout for queues. This is part of the storage format. */
 import { randomBytes } from 'node:crypto'
-import type { TablesLayout } from '@coracle/etcd-protocol'
+import type { TablesLayout } from '@coracle/etcd-protocol/internal'
 import { TablesError } from '../base/errors.ts'
 import { isPlainObject, parseJson } from '../format/json.ts'
 import {

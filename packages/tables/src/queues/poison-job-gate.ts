@@ -3,7 +3,7 @@
  * of the interrupted jobs was responsible. Each process therefore retries them one at a time, so
  * that another crash does not also fail the healthy jobs.
  */
-import { AbortScope } from '@coracle/etcd-client/carrier'
+import { AbortScope } from '@coracle/etcd-client/internal'
 import type { Store } from '../commit/store.ts'
 
 /**

@@ -11,7 +11,7 @@ import {
   onAbort,
   unlessAborted,
   whenAborted,
-} from '@coracle/etcd-client/carrier'
+} from '@coracle/etcd-client/internal'
 import { isTablesError, isTransient } from '../base/errors.ts'
 import { RETRY_MS, settleAll, Tasks } from '../base/waiting.ts'
 import type { ChangeWatcher } from '../commit/change-watcher.ts'

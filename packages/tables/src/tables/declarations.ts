@@ -5,7 +5,7 @@
  * calls `dropIndex`. Every call therefore checks the catalog. If an index that it needs is missing,
  * the call waits until the index is rebuilt.
  */
-import { detached, isFull, unlessAborted } from '@coracle/etcd-client/carrier'
+import { detached, isFull, unlessAborted } from '@coracle/etcd-client/internal'
 import { formatError, isTablesError, isTransient, notReady, TablesError } from '../base/errors.ts'
 import { retryTransient, settleAll } from '../base/waiting.ts'
 import type { Attempt, AttemptCallback } from '../commit/attempt.ts'

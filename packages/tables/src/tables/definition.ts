@@ -1,5 +1,5 @@
 /** Table definitions and the public table API. */
-import { checkType } from '@coracle/etcd-client/carrier'
+import { checkType } from '@coracle/etcd-client/internal'
 import { checkOptions } from '../base/checks.ts'
 import type { Key, Scalar } from '../format/keys.ts'
 import { checkIndex, type IndexDeclaration } from './index-options.ts'

@@ -2,7 +2,7 @@
  * Fast path that lists rows directly from an embedded member. It is used for queries that do not
  * track their reads, so it can skip the snapshot cache and the write buffer.
  */
-import type { TextRange } from '@coracle/etcd-client/carrier'
+import type { TextRange } from '@coracle/etcd-client/internal'
 import type { Attempt } from '../commit/attempt.ts'
 import { FIRST_PAGE_ROWS, type ScanOptions } from '../commit/source.ts'
 import type { Stored } from '../commit/stored.ts'

@@ -5,7 +5,7 @@
  * key. In a unique index, the key consists of the indexed values only, so two transactions that
  * insert the same value write the same key and conflict.
  */
-import type { TablesLayout } from '@coracle/etcd-protocol'
+import type { TablesLayout } from '@coracle/etcd-protocol/internal'
 import { formatError, TablesError } from '../base/errors.ts'
 import { formatIndexName, type StoredIndex } from '../format/catalog.ts'
 import { readField } from '../format/fields.ts'

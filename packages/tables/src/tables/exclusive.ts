@@ -3,7 +3,7 @@
  * lock only avoids duplicate work, and is not needed for correctness.
  */
 import { coordination } from '@coracle/coordination'
-import { isFull } from '@coracle/etcd-client/carrier'
+import { isFull } from '@coracle/etcd-client/internal'
 import { retryTransient } from '../base/waiting.ts'
 import type { Store } from '../commit/store.ts'
 

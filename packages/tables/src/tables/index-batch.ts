@@ -1,5 +1,5 @@
 /** Reads index entries and their rows from an embedded member in one synchronous pass. */
-import type { TextRange } from '@coracle/etcd-client/carrier'
+import type { TextRange } from '@coracle/etcd-client/internal'
 import type { Store } from '../commit/store.ts'
 import type { Stored } from '../commit/stored.ts'
 import { formatIndexName, type StoredIndex } from '../format/catalog.ts'

@@ -1,5 +1,5 @@
 /** Validates index declarations and converts them to the catalog format. */
-import { checkType } from '@coracle/etcd-client/carrier'
+import { checkType } from '@coracle/etcd-client/internal'
 import { checkName, checkOptions } from '../base/checks.ts'
 import { type DeclaredIndex, EXPIRY } from '../format/catalog.ts'
 import type { StoredField } from '../format/fields.ts'

@@ -1,5 +1,5 @@
 /** Helpers for reading the catalog and for serialising values within the request size limit. */
-import { CLOSED_CATALOG } from '@coracle/etcd-protocol'
+import { CLOSED_CATALOG } from '@coracle/etcd-protocol/internal'
 import { TablesError } from '../base/errors.ts'
 import type { Attempt } from '../commit/attempt.ts'
 import type { WriteBuffer } from '../commit/write-buffer.ts'

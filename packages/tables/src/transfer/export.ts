@@ -3,7 +3,7 @@
  * memory.
  */
 import { Code } from '@coracle/etcd-client'
-import { hasCode, unlessAborted } from '@coracle/etcd-client/carrier'
+import { hasCode, unlessAborted } from '@coracle/etcd-client/internal'
 import { TablesError } from '../base/errors.ts'
 import { retryTransient } from '../base/waiting.ts'
 import { Source } from '../commit/source.ts'

@@ -2,7 +2,7 @@
 import { PARTITIONED_TARGETS } from '@coracle/test-fixtures/targets'
 import { until } from '@coracle/tooling-test-support'
 import { expect, test } from 'vitest'
-import { seededRandom } from '@coracle/raft-core/conformance'
+import { seededRandom } from '@coracle/raft-core/internal'
 import { AUDIT, FILL, randomSteps } from '@coracle/test-fixtures/tables'
 import { History, unreliable } from '../support/history.ts'
 

@@ -1,5 +1,5 @@
 /** Tests that unrelated writes add little overhead to live queries. */
-import { seededRandom } from '@coracle/raft-core/conformance'
+import { seededRandom } from '@coracle/raft-core/internal'
 import { until } from '@coracle/test-clock'
 import { expect, onTestFinished, test, vi } from 'vitest'
 import { Attempt } from '../../src/commit/attempt.ts'

@@ -2,18 +2,12 @@
 import { once } from 'node:events'
 import { until } from '@coracle/tooling-test-support'
 import { describe, expect, test } from 'vitest'
+import { changeJobs, writeRow } from '../../src/edits.ts'
 import { type Key, queue, table, typed } from '../../src/index.ts'
-import {
-  changeJobs,
-  fetchContents,
-  fetchDeadIds,
-  fetchJobs,
-  fetchOldest,
-  fetchRows,
-  Reader,
-  writeRow,
-} from '../../src/inspect.ts'
-import type { RowQuery } from '../../src/inspection/rows.ts'
+import { fetchContents } from '../../src/inspection/contents.ts'
+import { fetchDeadIds, fetchJobs, fetchOldest } from '../../src/inspection/jobs.ts'
+import { Reader } from '../../src/inspection/reader.ts'
+import { fetchRows, type RowQuery } from '../../src/inspection/rows.ts'
 import { range, toCode, useServer } from '../support/server.ts'
 
 const server = useServer()

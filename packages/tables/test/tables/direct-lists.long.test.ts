@@ -1,7 +1,7 @@
 /**
  * Tests that `list()` returns the same results through the in-process fast path and through RPCs.
  */
-import { seededRandom } from '@coracle/raft-core/conformance'
+import { seededRandom } from '@coracle/raft-core/internal'
 import { expect, onTestFinished, test, vi } from 'vitest'
 import { Attempt } from '../../src/commit/attempt.ts'
 import { encodeKey } from '../../src/format/keys.ts'

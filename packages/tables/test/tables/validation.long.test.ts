@@ -7,7 +7,7 @@ import type { Condition, EtcdClient, Txn } from '@coracle/etcd-client'
 import { virtualTime, virtualWorld } from '@coracle/test-clock'
 import { afterAll, beforeAll, expect, test } from 'vitest'
 import { database, table } from '../../src/index.ts'
-import { seededRandom } from '@coracle/raft-core/conformance'
+import { seededRandom } from '@coracle/raft-core/internal'
 import {
   AUDIT,
   FILL,

@@ -5,7 +5,7 @@
 import { type EmbeddedCluster, startCluster } from '@coracle/etcd-api'
 import type { EtcdClient, Operation, WatchedEvent } from '@coracle/etcd-client'
 import { fromBigInt } from '@coracle/etcd-protocol'
-import { type Random, steadyEnvironment, type VirtualClock } from '@coracle/simulator/world'
+import { type Random, steadyEnvironment, type VirtualClock } from '@coracle/simulator/internal'
 
 /** The puts and deletes that were committed in one revision. */
 export type Revision = readonly WatchedEvent[]

@@ -16,10 +16,10 @@ import {
   type PendingCall,
   type Stream,
   unlessAborted,
-} from '@coracle/etcd-client/carrier'
+} from '@coracle/etcd-client/internal'
 import { EtcdError } from '@coracle/etcd-protocol/errors'
 import type { Methods } from '@coracle/etcd-protocol/wire'
-import { steadyEnvironment } from '@coracle/simulator/world'
+import { steadyEnvironment } from '@coracle/simulator/internal'
 import type { Member, RunningCluster, World } from './virtual-cluster.ts'
 
 /**

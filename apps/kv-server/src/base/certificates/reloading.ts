@@ -1,5 +1,5 @@
 /** Reloads TLS files for long-running commands, which may outlive their certificates. */
-import { fileWatcher } from '@coracle/cluster/file-watcher'
+import { fileWatcher } from '@coracle/cluster/internal'
 import type { ClientTls } from '@coracle/etcd-client'
 
 export type ReloadLog = (level: 'info' | 'warn', message: string) => void

@@ -1,5 +1,5 @@
 /** The member's logger. Writes JSON lines with etcd's field names, or human-readable text. */
-import { hexEscaped } from '@coracle/etcd-protocol'
+import { hexEscaped } from '@coracle/etcd-protocol/internal'
 import { fstatSync, openSync } from 'node:fs'
 import { setTimeout } from 'node:timers/promises'
 import { isatty } from 'node:tty'

@@ -1,6 +1,6 @@
 /** Escapes and unescapes binary data. */
 import type { Bytes } from '@coracle/etcd-client'
-import { escaped, hexEscaped } from '@coracle/etcd-protocol'
+import { escaped, hexEscaped } from '@coracle/etcd-protocol/internal'
 
 /** Captures an escape sequence without its backslash. */
 const ESCAPE = /\\(x[\da-fA-F]{2}|u[\da-fA-F]{4}|U[\da-fA-F]{8}|[0-3][0-7]{2}|.?)/s

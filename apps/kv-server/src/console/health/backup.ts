@@ -6,7 +6,7 @@ import {
   measureBackupAge,
   parseBackupStatus,
   TablesLayout,
-} from '@coracle/etcd-protocol'
+} from '@coracle/etcd-protocol/internal'
 
 export interface BackupFacts {
   /** The backup archive location. Null in a restored cluster until a backup agent starts. */

@@ -1,5 +1,5 @@
 /** Diagnoses cluster problems and suggests remedies, for the console and `coracle status`. */
-import { BACKUP_KEYS, freezeOf } from '@coracle/etcd-protocol'
+import { BACKUP_KEYS, freezeOf } from '@coracle/etcd-protocol/internal'
 import { formatBytes, formatCount, formatDuration } from '../../base/text/units.ts'
 import type { BackupFacts } from './backup.ts'
 

@@ -5,7 +5,7 @@
  * also works with etcd.
  */
 import type { Children, RequestOf } from '@coracle/console/api'
-import { intervalOf } from '@coracle/etcd-client'
+import { intervalOf } from '@coracle/etcd-client/internal'
 import { intersect } from './key-range.ts'
 import { findChild, parseKey, formatKey } from './key-text.ts'
 import type { Caller } from './operation.ts'

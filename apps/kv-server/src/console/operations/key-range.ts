@@ -1,5 +1,5 @@
 import type { KeyRange } from '@coracle/console/api'
-import { intervalOf } from '@coracle/etcd-client'
+import { intervalOf } from '@coracle/etcd-client/internal'
 import { parseKey } from './key-text.ts'
 
 /** The range end that denotes an unbounded range. */

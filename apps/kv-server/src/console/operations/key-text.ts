@@ -1,7 +1,7 @@
 /** The lossless text encoding that the UI uses for binary keys. */
 import type { Key } from '@coracle/console/api'
 
-export { formatKey } from '@coracle/etcd-protocol'
+export { formatKey } from '@coracle/etcd-protocol/internal'
 
 const SLASH = 0x2f
 

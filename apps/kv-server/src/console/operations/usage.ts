@@ -1,6 +1,7 @@
 /** Storage usage by prefix, for the UI and `coracle du`. */
 import type { RequestOf, Size, Usage } from '@coracle/console/api'
-import { intervalOf, type Pair } from '@coracle/etcd-client'
+import type { Pair } from '@coracle/etcd-client'
+import { intervalOf } from '@coracle/etcd-client/internal'
 import { toSafeInteger } from '@coracle/etcd-protocol'
 import type { PrefixUsage } from '@coracle/etcd-protocol/wire'
 import { ConsoleError, nullIfUnsupported } from './failure.ts'

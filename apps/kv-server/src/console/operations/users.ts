@@ -1,5 +1,6 @@
 import type { Grant } from '@coracle/console/api'
-import { intervalOf, type Keys, type Permission } from '@coracle/etcd-client'
+import type { Keys, Permission } from '@coracle/etcd-client'
+import { intervalOf } from '@coracle/etcd-client/internal'
 import { NO_END } from './key-range.ts'
 import { formatKey, parseKey } from './key-text.ts'
 import type { Caller, Handlers } from './operation.ts'

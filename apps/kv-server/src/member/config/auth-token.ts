@@ -1,6 +1,7 @@
 /** Parses `--auth-token` and loads the JWT key files. */
 import { readFile } from 'node:fs/promises'
-import { checkJwtKeys, type EtcdAuthOptions, JWT_METHODS, type JwtMethod } from '@coracle/etcd-api'
+import type { EtcdAuthOptions, JwtMethod } from '@coracle/etcd-api'
+import { checkJwtKeys, JWT_METHODS } from '@coracle/etcd-api/internal'
 import { UsageError } from '../../base/arguments/usage.ts'
 import { parseDuration } from '../../base/text/duration.ts'
 import { decodeText } from '../../base/text/text-file.ts'

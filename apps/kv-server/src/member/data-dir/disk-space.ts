@@ -2,7 +2,7 @@
  * Disk-full handling. The member rejects puts, keeps serving reads and recovers once space is
  * freed.
  */
-import { type DiskSpace, diskSpace } from '@coracle/storage-file'
+import { diskSpace, type DiskSpace } from '@coracle/storage-file/internal'
 import type { Log } from '../../base/log/log.ts'
 
 /**

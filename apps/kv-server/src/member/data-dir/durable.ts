@@ -2,7 +2,8 @@
 import { mkdir, rename, writeFile } from 'node:fs/promises'
 import { dirname } from 'node:path'
 import { retryWhileBusy } from '@coracle/raft-core/internal'
-import { syncDirectory, syncPath } from '@coracle/storage-file'
+import { syncDirectory } from '@coracle/storage-file'
+import { syncPath } from '@coracle/storage-file/internal'
 
 /** Replaces a file atomically by writing, syncing and renaming a temporary file. */
 export async function replaceFile(path: string, text: string): Promise<void> {

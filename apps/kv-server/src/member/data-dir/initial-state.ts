@@ -1,6 +1,7 @@
 /** Builds and writes the snapshot from which a new cluster starts. */
 import { createHash } from 'node:crypto'
-import { type KvContents, ROOT } from '@coracle/kv-state-machine'
+import type { KvContents } from '@coracle/kv-state-machine'
+import { ROOT } from '@coracle/kv-state-machine/internal'
 import type { Membership, Position, Storage } from '@coracle/raft-core'
 
 /**

@@ -4,11 +4,12 @@
  * as a learner that is promoted automatically. Both requests go to the leader's peer port, which checks
  * the member's certificate or root's password if authentication is enabled.
  */
-import { memberIdOf, nodeIdOf } from '@coracle/etcd-api'
+import { nodeIdOf } from '@coracle/etcd-api'
+import { memberIdOf } from '@coracle/etcd-api/internal'
 import { codecsOf, fromBigInt, type Init, type RequestOf, toUnsigned } from '@coracle/etcd-protocol'
 import { memberNotFound, notLeader } from '@coracle/etcd-protocol/errors'
 import type { Methods } from '@coracle/etcd-protocol/wire'
-import { ROOT } from '@coracle/kv-state-machine'
+import { ROOT } from '@coracle/kv-state-machine/internal'
 import { sleep } from '@coracle/raft-core/internal'
 import { explain } from '../../base/log/explain.ts'
 import { OperatorError } from '../../base/operator-error.ts'

@@ -1,7 +1,7 @@
 /**
  * Checks on first start whether this member may bootstrap a new cluster or join an existing one.
  */
-import { memberIdOf } from '@coracle/etcd-api'
+import { memberIdOf } from '@coracle/etcd-api/internal'
 import { sleep } from '@coracle/raft-core/internal'
 import type { ServerConfig } from '../config/config.ts'
 import type { InitialMember } from '../config/initial-cluster.ts'

@@ -1,13 +1,13 @@
 /** HTTP routes for the peer port. Each route authorizes the request before reading its body. */
 import type { IncomingMessage, ServerResponse } from 'node:http'
+import type { ForwardedAnswer } from '@coracle/etcd-api'
 import {
   describeMembers,
   ETCD_STORAGE_VERSION,
   ETCD_VERSION,
-  type ForwardedAnswer,
   hasUnappliedAuthChange,
   isBrowserRequest,
-} from '@coracle/etcd-api'
+} from '@coracle/etcd-api/internal'
 import { notLeader, requestTooLarge } from '@coracle/etcd-protocol/errors'
 import type { KvOnDisk, KvStateMachine } from '@coracle/kv-state-machine'
 import { type RaftNode, systemEnvironment } from '@coracle/raft-core'

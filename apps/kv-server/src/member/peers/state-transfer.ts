@@ -5,13 +5,8 @@
 import type { IncomingMessage, ServerResponse } from 'node:http'
 import { pipeline } from 'node:stream/promises'
 import { StorageError, type StoredSnapshot } from '@coracle/raft-core'
-import {
-  crc32,
-  Reader,
-  readSnapshotMeta,
-  Writer,
-  writeSnapshotMeta,
-} from '@coracle/raft-core/codec'
+import { crc32 } from '@coracle/raft-core/codec'
+import { Reader, readSnapshotMeta, Writer, writeSnapshotMeta } from '@coracle/raft-core/internal'
 
 const META = 'x-coracle-snapshot'
 const BYTES = 'x-coracle-snapshot-bytes'

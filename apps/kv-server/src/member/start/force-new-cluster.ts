@@ -1,13 +1,11 @@
 /** Implements `--force-new-cluster`. */
+import { bumpRevision, encodeCommand, type KvStateMachine } from '@coracle/kv-state-machine'
 import {
-  bumpRevision,
-  encodeCommand,
   FROM_ETCD,
   isFollowing,
-  type KvStateMachine,
   MIGRATION_RECORDS,
   ownCommand,
-} from '@coracle/kv-state-machine'
+} from '@coracle/kv-state-machine/internal'
 import { type FirstCommands, recoverCluster } from '@coracle/raft-core'
 import type { Log } from '../../base/log/log.ts'
 import type { ServerConfig } from '../config/config.ts'

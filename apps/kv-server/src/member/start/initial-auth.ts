@@ -6,10 +6,10 @@
  */
 import { rm } from 'node:fs/promises'
 import { join } from 'node:path'
-import { encodeSnapshot, kvStateMachine } from '@coracle/kv-state-machine'
+import { kvStateMachine } from '@coracle/kv-state-machine'
+import { encodeSnapshot } from '@coracle/kv-state-machine/internal'
 import type { Storage, Stored } from '@coracle/raft-core'
-import { emitWarning } from '@coracle/raft-core/checks'
-import { retryWhileBusy } from '@coracle/raft-core/internal'
+import { emitWarning, retryWhileBusy } from '@coracle/raft-core/internal'
 import type { Log } from '../../base/log/log.ts'
 import { OperatorError } from '../../base/operator-error.ts'
 import type { ServerConfig } from '../config/config.ts'

@@ -1,4 +1,4 @@
-import { describeMigration } from '@coracle/etcd-api'
+import { describeMigration } from '@coracle/etcd-api/internal'
 import type { KvStateMachine } from '@coracle/kv-state-machine'
 import type { StartupContext } from '../peers/context.ts'
 

@@ -1,7 +1,7 @@
 /** Assembles a member from its storage, transport, state machine, Raft node and client API. */
 import { etcdMetrics, type EtcdServerOptions } from '@coracle/etcd-api'
+import { formatFamilies } from '@coracle/etcd-protocol/internal'
 import {
-  isFromEtcd,
   type DurableKvStateMachine,
   type KvOnDisk,
   type KvResult,
@@ -16,7 +16,7 @@ import {
   type Transport,
 } from '@coracle/raft-core'
 import { runAfter } from '@coracle/raft-core/internal'
-import { formatFamilies } from '@coracle/etcd-protocol/metrics'
+import { isFromEtcd } from '@coracle/kv-state-machine/internal'
 import type { Log } from '../../base/log/log.ts'
 import { requestTimeoutMs, type ServerConfig } from '../config/config.ts'
 import { formatEndpoint } from '../config/urls.ts'

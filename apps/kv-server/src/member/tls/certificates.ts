@@ -1,10 +1,10 @@
 /** Loads certificates, keys, CAs and revocation lists, and reloads them when the files change. */
 import type { X509Certificate } from 'node:crypto'
 import { createSecureContext, type SecureContextOptions } from 'node:tls'
-import { fileWatcher } from '@coracle/cluster/file-watcher'
-import { trustAuthorities } from '@coracle/etcd-client'
+import { fileWatcher } from '@coracle/cluster/internal'
+import { trustAuthorities } from '@coracle/etcd-client/internal'
 import { systemEnvironment } from '@coracle/raft-core'
-import { CertificateExpiry } from '@coracle/raft-core/transport'
+import { CertificateExpiry } from '@coracle/raft-core/internal'
 import {
   blameFlags,
   CertificateError,

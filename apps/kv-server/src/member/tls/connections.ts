@@ -2,7 +2,7 @@
 import { X509Certificate } from 'node:crypto'
 import type { PeerCertificate, TLSSocket } from 'node:tls'
 import type { EtcdServerOptions } from '@coracle/etcd-api'
-import { checkHostName } from '@coracle/etcd-client'
+import { checkHostName } from '@coracle/etcd-client/internal'
 import type { TlsMaterial } from '@coracle/transport-tcp'
 import type { TlsConfig } from '../config/tls.ts'
 import {

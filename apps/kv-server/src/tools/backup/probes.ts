@@ -2,7 +2,7 @@
 import { once } from 'node:events'
 import { createServer } from 'node:http'
 import type { EtcdClient } from '@coracle/etcd-client'
-import { BACKUP_KEYS, parseBackupStatus } from '@coracle/etcd-protocol'
+import { BACKUP_KEYS, parseBackupStatus } from '@coracle/etcd-protocol/internal'
 import { InvalidArgumentError, Option } from 'commander'
 
 export interface ProbeAddress {

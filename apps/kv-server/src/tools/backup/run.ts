@@ -1,7 +1,7 @@
 /** `coracle backup run`. */
 import { once } from 'node:events'
 import { startBackup } from '@coracle/backup'
-import { nullIf } from '@coracle/backup/follow'
+import { nullIf } from '@coracle/backup/internal'
 import { Code } from '@coracle/etcd-client'
 import { stopSignal } from '../../base/terminal/stop-signal.ts'
 import {

@@ -1,7 +1,7 @@
 /** Reads a backup file, with progress reporting and etcd-compatible error messages. */
 import { open } from 'node:fs/promises'
 import type { BoltSource } from '@coracle/bolt-file'
-import { openBackupFile } from '@coracle/embedded'
+import { openBackupFile } from '@coracle/embedded/internal'
 import { OperatorError } from '../../base/operator-error.ts'
 import type { ProgressBar } from '../../base/terminal/status-line.ts'
 import type { SnapshotSource } from './content.ts'

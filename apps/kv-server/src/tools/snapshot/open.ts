@@ -1,7 +1,7 @@
 /** Opens the input of `snapshot status` and `snapshot restore`. */
 import { stat } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
-import { encodeSnapshot } from '@coracle/kv-state-machine'
+import { encodeSnapshot } from '@coracle/kv-state-machine/internal'
 import { OperatorError } from '../../base/operator-error.ts'
 import { progressBar } from '../../base/terminal/status-line.ts'
 import type { SnapshotSource } from './content.ts'

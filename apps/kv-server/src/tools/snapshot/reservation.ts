@@ -4,7 +4,7 @@
  */
 import { rmdir } from 'node:fs/promises'
 import { dirname, resolve } from 'node:path'
-import { emitWarning } from '@coracle/raft-core/checks'
+import { emitWarning } from '@coracle/raft-core/internal'
 import { fileStateFiles, StorageError } from '@coracle/storage-file'
 import { OperatorError } from '../../base/operator-error.ts'
 import { durableDirectory } from '../../member/data-dir/durable.ts'

@@ -2,8 +2,9 @@
 import { existsSync } from 'node:fs'
 import { readdir, rm } from 'node:fs/promises'
 import { join } from 'node:path'
-import { toFirstContents } from '@coracle/backup'
-import { encodeSnapshot, type KvContents } from '@coracle/kv-state-machine'
+import { toFirstContents } from '@coracle/backup/internal'
+import type { KvContents } from '@coracle/kv-state-machine'
+import { encodeSnapshot } from '@coracle/kv-state-machine/internal'
 import { retryWhileBusy } from '@coracle/raft-core/internal'
 import { OperatorError } from '../../base/operator-error.ts'
 import {

@@ -1,4 +1,5 @@
-import { encodeCommand, encodeMigrationCommand, kvStateMachine } from '@coracle/kv-state-machine'
+import { encodeCommand, kvStateMachine } from '@coracle/kv-state-machine'
+import { encodeMigrationCommand } from '@coracle/kv-state-machine/internal'
 import { bootstrapMembership, type Entry, type NodeStatus } from '@coracle/raft-core'
 import { expect, test } from 'vitest'
 import { readPublished } from '../../../src/member/peers/published.ts'

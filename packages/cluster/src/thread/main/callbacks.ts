@@ -2,7 +2,7 @@
  * Lets the worker thread invoke callback options, such as `log` and `trace`, on the main thread.
  */
 import type { Log } from '@coracle/raft-core/log'
-import type { DiskSpace } from '@coracle/storage-file'
+import type { DiskSpace } from '@coracle/storage-file/internal'
 import { noNetwork } from '../../network/in-process.ts'
 import type { Network } from '../../network/network.ts'
 import type { MemberOptions } from '../../options.ts'

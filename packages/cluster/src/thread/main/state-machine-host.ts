@@ -1,5 +1,4 @@
 import {
-  assert,
   beginSnapshot,
   type Command,
   type DurableStateMachine,
@@ -7,7 +6,13 @@ import {
   type StateMachine,
   type Term,
 } from '@coracle/raft-core'
-import { ApplyMonitor, checkResults, noteRestored, withEntries } from '@coracle/raft-core/internal'
+import {
+  ApplyMonitor,
+  assert,
+  checkResults,
+  noteRestored,
+  withEntries,
+} from '@coracle/raft-core/internal'
 import type { MainCalls, ToWorker } from '../shared/calls.ts'
 import type { Streams } from '../shared/streams.ts'
 

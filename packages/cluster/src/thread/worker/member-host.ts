@@ -1,10 +1,10 @@
 import {
-  assert,
   type RaftNode,
   type RunningNode,
   systemEnvironment,
   type Waiting,
 } from '@coracle/raft-core'
+import { assert } from '@coracle/raft-core/internal'
 import type { Health } from '../../health.ts'
 import type { MemberContext } from '../../member/context.ts'
 import type { Member } from '../../member/member.ts'

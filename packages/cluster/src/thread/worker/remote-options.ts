@@ -1,6 +1,6 @@
 /** Worker-side replacements for the options that contain callbacks. */
 import { type Storage, wrapStorage } from '@coracle/raft-core'
-import type { DiskSpace } from '@coracle/storage-file'
+import type { DiskSpace } from '@coracle/storage-file/internal'
 import type { Network } from '../../network/network.ts'
 import type { StorageWrite } from '../../options.ts'
 import type { ToMain } from '../shared/calls.ts'

@@ -1,10 +1,5 @@
-import {
-  assert,
-  type Command,
-  type DurableStateMachine,
-  type LogIndex,
-  type StateMachine,
-} from '@coracle/raft-core'
+import type { Command, DurableStateMachine, LogIndex, StateMachine } from '@coracle/raft-core'
+import { assert } from '@coracle/raft-core/internal'
 import type { MainCalls, ToMain, WorkerSetup } from '../shared/calls.ts'
 import type { StreamId, Streams } from '../shared/streams.ts'
 

@@ -7,15 +7,8 @@
  * - Bytes are standard or URL-safe base64, with optional padding.
  * - Null values and unknown fields are ignored.
  */
-import {
-  emptyMessage,
-  enumOf,
-  type EnumSchema,
-  type FieldSchema,
-  fieldsOf,
-  fromBigInt,
-  type Int64,
-} from '@coracle/etcd-protocol'
+import { type FieldSchema, fromBigInt, type Int64 } from '@coracle/etcd-protocol'
+import { emptyMessage, enumOf, type EnumSchema, fieldsOf } from '@coracle/etcd-protocol/internal'
 import { JsonError } from './json-splitter.ts'
 import { toDigits, isString } from './json-text.ts'
 

@@ -3,15 +3,8 @@
  * as strings, bytes as base64 and enums as names. Default values are omitted unless they are set in
  * a oneof.
  */
-import {
-  enumOf,
-  type EnumSchema,
-  type FieldSchema,
-  fieldsOf,
-  type Int64,
-  toBigInt,
-  toUnsigned,
-} from '@coracle/etcd-protocol'
+import { type FieldSchema, type Int64, toBigInt, toUnsigned } from '@coracle/etcd-protocol'
+import { enumOf, type EnumSchema, fieldsOf } from '@coracle/etcd-protocol/internal'
 
 /** Converts a message object to JSON. Takes the same objects as the binary codec. */
 export type JsonEncoder<Message> = (message: Message) => string

@@ -1,6 +1,7 @@
 /** JSON transport over HTTP/1.1 and HTTP/2. */
 import { StringDecoder } from 'node:string_decoder'
-import { type HttpRequest, type HttpResponse, identifyCaller } from '@coracle/grpc-server'
+import type { HttpRequest, HttpResponse } from '@coracle/grpc-server'
+import { identifyCaller } from '@coracle/grpc-server/internal'
 import type { Call, Receiver } from '../../services/call/call.ts'
 import { CONSOLE_CERTIFICATE, CONSOLE_REMOTE } from '../../services/logs/call-record.ts'
 import type { EtcdError } from '../../protocol/errors.ts'

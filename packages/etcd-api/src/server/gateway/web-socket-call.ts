@@ -1,7 +1,7 @@
 /** JSON transport over WebSockets. */
 import type { IncomingMessage } from 'node:http'
 import type { Duplex } from 'node:stream'
-import { identifyCaller } from '@coracle/grpc-server'
+import { identifyCaller } from '@coracle/grpc-server/internal'
 import type { WebSocket } from 'ws'
 import type { Receiver } from '../../services/call/call.ts'
 import type { EtcdError } from '../../protocol/errors.ts'

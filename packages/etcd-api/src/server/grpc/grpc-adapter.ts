@@ -7,7 +7,7 @@ import type {
   OutgoingMessage,
   ServerStreamCall,
 } from '@coracle/grpc-server'
-import type { TaskScheduler } from '@coracle/kv-state-machine'
+import type { TaskScheduler } from '@coracle/kv-state-machine/internal'
 import type { DuplexCall, Receiver } from '../../services/call/call.ts'
 import type { Rpc } from '../../services/context/method.ts'
 import type { Traffic } from '../../services/metrics/rpc-metrics.ts'

@@ -1,5 +1,5 @@
 /** Tracks in-flight calls from in-process clients, so that they can be drained on shutdown. */
-import { NotSentError } from '@coracle/etcd-client/carrier'
+import { NotSentError } from '@coracle/etcd-client/internal'
 import type { Environment } from '@coracle/raft-core'
 import { runAfter } from '@coracle/raft-core/internal'
 import { stopped } from '../../protocol/errors.ts'

@@ -1,5 +1,5 @@
 /** In-process calls, which go through the same checks as network calls. */
-import type { Metadata } from '@coracle/etcd-client/carrier'
+import type { Metadata } from '@coracle/etcd-client/internal'
 import type { Call, DuplexCall, Receiver } from '../../services/call/call.ts'
 import { canceled, type EtcdError, unexpected } from '../../protocol/errors.ts'
 

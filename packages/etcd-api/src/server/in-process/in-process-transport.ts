@@ -8,9 +8,9 @@ import {
   type Method,
   type PendingCall,
   type Stream,
-} from '@coracle/etcd-client/carrier'
-import { complete } from '@coracle/etcd-protocol'
-import type { IoScheduler } from '@coracle/kv-state-machine'
+} from '@coracle/etcd-client/internal'
+import { complete } from '@coracle/etcd-protocol/internal'
+import type { IoScheduler } from '@coracle/kv-state-machine/internal'
 import type { Rpc } from '../../services/context/method.ts'
 import type { MemberServices } from '../../services/services.ts'
 import { isEncoded } from '../../protocol/encoded.ts'

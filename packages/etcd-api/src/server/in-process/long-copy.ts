@@ -1,6 +1,8 @@
 /** Copies a large response incrementally, so that the event loop is not blocked. */
-import { codecNamed, codecOf, complete } from '@coracle/etcd-protocol'
-import { type IoTask, waitFor } from '@coracle/kv-state-machine'
+import { codecNamed, codecOf } from '@coracle/etcd-protocol'
+import { complete } from '@coracle/etcd-protocol/internal'
+import type { IoTask } from '@coracle/kv-state-machine'
+import { waitFor } from '@coracle/kv-state-machine/internal'
 import { keyValue } from '../../protocol/key-value.ts'
 import {
   fetchedPairs,

@@ -2,7 +2,7 @@
  * Defines the permission that each method requires when authentication is enabled. Every method
  * must be listed here, or the server fails to start.
  */
-import { intervalOf } from '@coracle/etcd-client'
+import { intervalOf } from '@coracle/etcd-client/internal'
 import { type MethodSchema, toBigInt } from '@coracle/etcd-protocol'
 import * as wire from '@coracle/etcd-protocol/wire'
 import type { Access, AuthErrorCode, KvStateMachine } from '@coracle/kv-state-machine'

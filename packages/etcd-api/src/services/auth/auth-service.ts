@@ -1,7 +1,8 @@
 /** etcdserverpb.Auth: authentication, users, roles and permissions. */
 import type { Init } from '@coracle/etcd-protocol'
 import type * as wire from '@coracle/etcd-protocol/wire'
-import { type AuthRequest, encodeCommand, type Permission, ROOT } from '@coracle/kv-state-machine'
+import { type AuthRequest, encodeCommand, type Permission } from '@coracle/kv-state-machine'
+import { ROOT } from '@coracle/kv-state-machine/internal'
 import type { Call, Cancellable } from '../call/call.ts'
 import type { ServiceContext } from '../context/context.ts'
 import { type Method, unary, type UnaryHandler } from '../context/method.ts'

@@ -2,7 +2,8 @@
  * Implements etcd's `--strict-reconfig-check`, which rejects a membership change if the resulting
  * cluster would have no quorum.
  */
-import { encodeCommand, ownCommand } from '@coracle/kv-state-machine'
+import { encodeCommand } from '@coracle/kv-state-machine'
+import { ownCommand } from '@coracle/kv-state-machine/internal'
 import { type NodeId, RaftError } from '@coracle/raft-core'
 import { sleep } from '@coracle/raft-core/internal'
 import type { ServiceContext } from '../context/context.ts'

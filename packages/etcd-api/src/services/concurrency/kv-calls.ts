@@ -1,5 +1,6 @@
 /** Calls the KV and Lease services internally with the original caller's credentials. */
-import { codecsOf, complete, type Init, type RequestOf } from '@coracle/etcd-protocol'
+import { codecsOf, type Init, type RequestOf } from '@coracle/etcd-protocol'
+import { complete } from '@coracle/etcd-protocol/internal'
 import type { Methods } from '@coracle/etcd-protocol/wire'
 import type { Call } from '../call/call.ts'
 import type { Rpc } from '../context/method.ts'

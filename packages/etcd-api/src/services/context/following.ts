@@ -1,6 +1,7 @@
 /** Restrictions on the source and target clusters during a migration. */
-import { freezeOf } from '@coracle/etcd-protocol'
-import { isFollowing, type KvStateMachine, migrationOf } from '@coracle/kv-state-machine'
+import { freezeOf } from '@coracle/etcd-protocol/internal'
+import type { KvStateMachine } from '@coracle/kv-state-machine'
+import { isFollowing, migrationOf } from '@coracle/kv-state-machine/internal'
 import * as errors from '../../protocol/errors.ts'
 import type { Call } from '../call/call.ts'
 import type { ServiceContext } from './context.ts'

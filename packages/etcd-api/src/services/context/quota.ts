@@ -1,6 +1,6 @@
 /** Enforces the storage quota, and raises the NOSPACE alarm. */
 import type { RequestOp, TxnRequest } from '@coracle/etcd-protocol/wire'
-import { exceedsQuota, putCost } from '@coracle/kv-state-machine/maintenance'
+import { exceedsQuota, putCost } from '@coracle/kv-state-machine/internal'
 import type { ServiceContext } from './context.ts'
 import type { EtcdLimits } from '../options/limits.ts'
 import * as errors from '../../protocol/errors.ts'

@@ -1,5 +1,5 @@
 /** /metrics, in Prometheus's text format. */
-import { sortAllLabels } from '@coracle/etcd-protocol/metrics'
+import { sortAllLabels } from '@coracle/etcd-protocol/internal'
 import type { EtcdMetrics } from '../options/metrics.ts'
 import type { Endpoint } from './endpoint.ts'
 

@@ -4,10 +4,9 @@ import type * as wire from '@coracle/etcd-protocol/wire'
 import {
   type CooperativeKvStateMachine,
   encodeCommand,
-  taskScheduler,
   type TxnRequest,
 } from '@coracle/kv-state-machine'
-import { putCost } from '@coracle/kv-state-machine/maintenance'
+import { putCost, taskScheduler } from '@coracle/kv-state-machine/internal'
 import { nextTurn } from '@coracle/raft-core/internal'
 import type { Call, Cancellable } from '../call/call.ts'
 import type { ServiceContext } from '../context/context.ts'

@@ -1,5 +1,5 @@
 /** A fast path that lets in-process clients read keys and values as strings without an RPC. */
-import type { LocalMember, TextPair } from '@coracle/etcd-client/carrier'
+import type { LocalMember, TextPair } from '@coracle/etcd-client/internal'
 import type { NodeStatus } from '@coracle/raft-core'
 import { isIdleLeader } from '../call/leadership.ts'
 import { NO_CLIENT, type ServiceContext } from '../context/context.ts'

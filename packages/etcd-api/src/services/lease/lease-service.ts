@@ -1,17 +1,20 @@
 /** The etcdserverpb.Lease service, which grants, revokes, renews and queries leases. */
 import { fromBigInt, type Init, toBigInt, toSafeInteger } from '@coracle/etcd-protocol'
 import type * as wire from '@coracle/etcd-protocol/wire'
-import { encodeCommand, isLeaseHeld, migrationOf, taskScheduler } from '@coracle/kv-state-machine'
+import { encodeCommand } from '@coracle/kv-state-machine'
 import {
+  isLeaseHeld,
+  LEASE_COST_BYTES,
   leaseDeadlines,
   type LeaseDeadlines,
-  LEASE_COST_BYTES,
   leaseExpiry,
   MAX_LEASE_TTL,
   MAX_LEASES,
+  migrationOf,
   minLeaseTtl,
+  taskScheduler,
   type TimedLease,
-} from '@coracle/kv-state-machine/maintenance'
+} from '@coracle/kv-state-machine/internal'
 import type { Permit } from '../access/authorization.ts'
 import { toAuthVersion } from '../access/stream-permissions.ts'
 import { respondInOrder } from '../call/respond-in-order.ts'

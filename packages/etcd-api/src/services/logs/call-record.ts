@@ -1,5 +1,5 @@
 /** Builds the log record for a completed call. */
-import { verdictOf } from '@coracle/etcd-client/carrier'
+import { verdictOf } from '@coracle/etcd-client/internal'
 import { toSafeInteger } from '@coracle/etcd-protocol'
 import type { ResponseHeader } from '@coracle/etcd-protocol/wire'
 import * as errors from '../../protocol/errors.ts'

@@ -6,7 +6,7 @@
  * in a request. Keys are handled as Latin-1 strings in this file.
  */
 import { createHmac } from 'node:crypto'
-import { TablesLayout } from '@coracle/etcd-protocol'
+import { TablesLayout } from '@coracle/etcd-protocol/internal'
 import type { TxnRequest } from '@coracle/etcd-protocol/wire'
 import type { ResolvedOptions } from '../options/options.ts'
 import { type KeyFormatter, MAX_TEXT_BYTES, toText } from './subjects.ts'

@@ -2,7 +2,8 @@
  * Defines which requests are audited and which fields are logged. Fields are allowlisted to keep
  * values, passwords and tokens out of the logs.
  */
-import { formatKey, type Int64, toSafeInteger, toUnsigned } from '@coracle/etcd-protocol'
+import { type Int64, toSafeInteger, toUnsigned } from '@coracle/etcd-protocol'
+import { formatKey } from '@coracle/etcd-protocol/internal'
 import * as wire from '@coracle/etcd-protocol/wire'
 import type { Auth } from '@coracle/kv-state-machine'
 import { txnWrites } from '../access/method-permissions.ts'

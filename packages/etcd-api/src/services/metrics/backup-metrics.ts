@@ -7,7 +7,7 @@ import {
   type BackupStatus,
   measureBackupAge,
   parseBackupStatus,
-} from '@coracle/etcd-protocol'
+} from '@coracle/etcd-protocol/internal'
 import { isPlanned } from '@coracle/kv-state-machine'
 import { Gauge, type Registry } from 'prom-client'
 import type { ServiceContext } from '../context/context.ts'

@@ -1,12 +1,8 @@
 /** coracle.Migration: manages migration phases and replays changes from the source cluster. */
 import { type Init, toSafeInteger } from '@coracle/etcd-protocol'
 import type * as wire from '@coracle/etcd-protocol/wire'
-import {
-  encodeCommand,
-  encodeFollowCommand,
-  isLeaseHeld,
-  migrationOf,
-} from '@coracle/kv-state-machine'
+import { encodeCommand } from '@coracle/kv-state-machine'
+import { encodeFollowCommand, isLeaseHeld, migrationOf } from '@coracle/kv-state-machine/internal'
 import type { Call } from '../call/call.ts'
 import type { ServiceContext } from '../context/context.ts'
 import { duplex, type Method, unary } from '../context/method.ts'

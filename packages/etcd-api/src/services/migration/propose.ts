@@ -2,7 +2,7 @@ import {
   encodeMigrationCommand,
   type MigrationReplay,
   type MigrationTransition,
-} from '@coracle/kv-state-machine'
+} from '@coracle/kv-state-machine/internal'
 import type { ServiceContext } from '../context/context.ts'
 import { outcome } from '../call/outcome.ts'
 import * as errors from '../../protocol/errors.ts'

@@ -4,7 +4,8 @@
  */
 import { toBigInt, toSafeInteger } from '@coracle/etcd-protocol'
 import * as wire from '@coracle/etcd-protocol/wire'
-import type { LeaseGrantRequest, MigrationReplay } from '@coracle/kv-state-machine'
+import type { LeaseGrantRequest } from '@coracle/kv-state-machine'
+import type { MigrationReplay } from '@coracle/kv-state-machine/internal'
 import type { ServiceContext } from '../context/context.ts'
 import type { DuplexHandler } from '../context/method.ts'
 import { quota } from '../context/quota.ts'

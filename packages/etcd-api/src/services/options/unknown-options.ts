@@ -1,4 +1,4 @@
-import { warnUnknownCompactionOptions } from '@coracle/kv-state-machine/maintenance'
+import { warnUnknownCompactionOptions } from '@coracle/kv-state-machine/internal'
 import { warnUnknownOptions } from '@coracle/raft-core/checks'
 import { LIMIT_NAMES } from './limits.ts'
 import type { EtcdServicesOptions } from './options.ts'

@@ -2,8 +2,9 @@
  * The send queue of a watch stream. If the client reads too slowly, its watchers are paused and
  * later catch up from the store's history. This bounds the queue without dropping events.
  */
-import type { Task, TaskScheduler } from '@coracle/kv-state-machine'
-import { assert } from '@coracle/raft-core'
+import type { Task } from '@coracle/kv-state-machine'
+import type { TaskScheduler } from '@coracle/kv-state-machine/internal'
+import { assert } from '@coracle/raft-core/internal'
 import type { DuplexCall } from '../call/call.ts'
 import type { EventCounts } from '../metrics/watch-metrics.ts'
 import { type Encoded, countBytes } from '../../protocol/encoded.ts'

@@ -1,6 +1,6 @@
 /** etcdserverpb.Watch, with backpressure and bounded memory for slow clients. */
 import type * as wire from '@coracle/etcd-protocol/wire'
-import { type TaskScheduler, taskScheduler } from '@coracle/kv-state-machine'
+import { taskScheduler, type TaskScheduler } from '@coracle/kv-state-machine/internal'
 import type { Permit } from '../access/authorization.ts'
 import type { DuplexCall } from '../call/call.ts'
 import type { ServiceContext } from '../context/context.ts'

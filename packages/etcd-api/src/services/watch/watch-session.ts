@@ -13,7 +13,7 @@ import type {
   WatchSink,
   WatchStream,
 } from '@coracle/kv-state-machine'
-import { assert } from '@coracle/raft-core'
+import { assert } from '@coracle/raft-core/internal'
 import type { StreamPermission } from '../access/stream-permissions.ts'
 import type { Call } from '../call/call.ts'
 import type { ServiceContext } from '../context/context.ts'

@@ -1,10 +1,6 @@
 /** A request at a lagging member is authorized against the state that it reads or changes. */
-import {
-  type AuthRequest,
-  type CommandInit,
-  encodeCommand,
-  ownCommand,
-} from '@coracle/kv-state-machine'
+import { type AuthRequest, type CommandInit, encodeCommand } from '@coracle/kv-state-machine'
+import { ownCommand } from '@coracle/kv-state-machine/internal'
 import { expect, onTestFinished, test, vi } from 'vitest'
 import { FAST, outcomeOf, startWithAuth } from '../../support/guarded.ts'
 import { type Harness, startHarness, text } from '../../support/harness.ts'

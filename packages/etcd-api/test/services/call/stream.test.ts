@@ -1,7 +1,7 @@
 import { EventEmitter } from 'node:events'
 import { codecOf } from '@coracle/etcd-protocol'
 import type { ServerStreamCall } from '@coracle/grpc-server'
-import { taskScheduler } from '@coracle/kv-state-machine'
+import { taskScheduler } from '@coracle/kv-state-machine/internal'
 import { systemEnvironment } from '@coracle/raft-core'
 import { expect, test } from 'vitest'
 import { createEtcdServices } from '../../../src/index.ts'

@@ -4,7 +4,12 @@
  * block read only the first.
  */
 import type { DurableSnapshotMeta } from '@coracle/raft-core'
-import { readSnapshotMeta, type Reader, writeSnapshotMeta, Writer } from '@coracle/raft-core/codec'
+import {
+  type Reader,
+  readSnapshotMeta,
+  Writer,
+  writeSnapshotMeta,
+} from '@coracle/raft-core/internal'
 import { forEach, type Task } from '../../tasks/task.ts'
 import type { KeysInfo } from '../mvcc/store.ts'
 import { block, FILE_HEADER, readBlock } from '../files/blocks.ts'

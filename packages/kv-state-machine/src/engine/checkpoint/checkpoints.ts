@@ -1,5 +1,5 @@
-import { assert, type SnapshotMeta } from '@coracle/raft-core'
-import { Writer } from '@coracle/raft-core/codec'
+import type { SnapshotMeta } from '@coracle/raft-core'
+import { assert, Writer } from '@coracle/raft-core/internal'
 import { Mutex } from '../../tasks/mutex.ts'
 import type { Run } from '../../tasks/run.ts'
 import type { IoScheduler } from '../../tasks/scheduler.ts'

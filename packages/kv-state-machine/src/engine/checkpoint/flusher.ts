@@ -1,4 +1,4 @@
-import { assert } from '@coracle/raft-core'
+import { assert } from '@coracle/raft-core/internal'
 import { filtered, mapped, type Task } from '../../tasks/task.ts'
 import type { LogView } from '../log/change-log.ts'
 import type { FileExtent, RecordBytes } from '../log/record-bytes.ts'

@@ -2,7 +2,8 @@
  * Common layout of state files. Each file starts with a header. Data loaded at startup is stored in
  * blocks, each consisting of a length, a CRC-32 and the payload.
  */
-import { crc32, Reader, Writer } from '@coracle/raft-core/codec'
+import { crc32 } from '@coracle/raft-core/codec'
+import { Reader, Writer } from '@coracle/raft-core/internal'
 import type { StoredFile } from './stored-file.ts'
 
 /**

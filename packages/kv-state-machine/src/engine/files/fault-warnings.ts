@@ -1,4 +1,4 @@
-import { emitWarning, type Warn } from '@coracle/raft-core/checks'
+import { emitWarning, type Warn } from '@coracle/raft-core/internal'
 import type { DiskFault, DiskFaultKind } from './disk-health.ts'
 
 const ADVICE: Record<DiskFaultKind, string> = {

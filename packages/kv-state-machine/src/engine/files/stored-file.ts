@@ -1,4 +1,5 @@
-import { assert, StorageError } from '@coracle/raft-core'
+import { StorageError } from '@coracle/raft-core'
+import { assert } from '@coracle/raft-core/internal'
 import type { Sequence } from '../ref.ts'
 import type { DiskFault } from './disk-health.ts'
 import type { Disk } from './disk.ts'

@@ -1,4 +1,4 @@
-import { assert } from '@coracle/raft-core'
+import { assert } from '@coracle/raft-core/internal'
 import type { Run } from '../../tasks/run.ts'
 import { pause } from '../../tasks/task.ts'
 import type { Segment } from '../log/segment.ts'

@@ -1,6 +1,5 @@
 /** The index file format: leaf pages in key order. */
-import { assert } from '@coracle/raft-core'
-import { type Reader, Writer } from '@coracle/raft-core/codec'
+import { assert, type Reader, Writer } from '@coracle/raft-core/internal'
 import { yieldToEventLoop, type Run } from '../../tasks/run.ts'
 import type { IoScheduler } from '../../tasks/scheduler.ts'
 import { pause } from '../../tasks/task.ts'

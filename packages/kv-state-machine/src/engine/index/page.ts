@@ -1,4 +1,4 @@
-import type { Reader, Writer } from '@coracle/raft-core/codec'
+import type { Reader, Writer } from '@coracle/raft-core/internal'
 import { BytePool } from '../../bytes/byte-pool.ts'
 import {
   skipVarint,

@@ -1,5 +1,5 @@
 /** Invariants checked before writing a file, so that in-memory corruption is never persisted. */
-import { assert } from '@coracle/raft-core'
+import { assert } from '@coracle/raft-core/internal'
 import { forEach, type Task } from '../../tasks/task.ts'
 import type { LogView } from './change-log.ts'
 import type { Columns } from './columns.ts'

@@ -1,4 +1,4 @@
-import { assert } from '@coracle/raft-core'
+import { assert } from '@coracle/raft-core/internal'
 import type { StoredFile } from '../files/stored-file.ts'
 import { view } from './record.ts'
 

@@ -2,7 +2,7 @@
  * The segment file format. A file contains the records, followed by a metadata block. Only the
  * metadata is loaded at startup.
  */
-import { Writer } from '@coracle/raft-core/codec'
+import { Writer } from '@coracle/raft-core/internal'
 import type { IoScheduler } from '../../tasks/scheduler.ts'
 import { pause } from '../../tasks/task.ts'
 import { block, checkHeader, FILE_HEADER, readBlock } from '../files/blocks.ts'

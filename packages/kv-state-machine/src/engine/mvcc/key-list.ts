@@ -1,4 +1,4 @@
-import { assert } from '@coracle/raft-core'
+import { assert } from '@coracle/raft-core/internal'
 import { BytePool } from '../../bytes/byte-pool.ts'
 import { varintBytes } from '../../bytes/varint.ts'
 import { BATCH_SIZE } from '../../tasks/batch-size.ts'

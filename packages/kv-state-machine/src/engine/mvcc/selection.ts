@@ -1,4 +1,4 @@
-import { assert } from '@coracle/raft-core'
+import { assert } from '@coracle/raft-core/internal'
 import { BATCH_SIZE } from '../../tasks/batch-size.ts'
 import { forEach, type IoTask, type Task } from '../../tasks/task.ts'
 import type { Newest, Page } from '../index/page.ts'

@@ -1,5 +1,6 @@
 /** Determines how much history an incremental snapshot transfer can skip. */
-import { CodecError, Reader, Writer } from '@coracle/raft-core/codec'
+import { CodecError } from '@coracle/raft-core/codec'
+import { Reader, Writer } from '@coracle/raft-core/internal'
 import { segmentIndex } from '../log/change-log.ts'
 import type { Sequence } from '../ref.ts'
 import type { HistoryView } from '../mvcc/store.ts'

@@ -2,7 +2,8 @@
  * Wire format for checkpoint transfers: a header followed by type-length-value frames. Frames have
  * no checksums, because the Raft node verifies the entire stream.
  */
-import { CodecError, Reader, Writer } from '@coracle/raft-core/codec'
+import { CodecError } from '@coracle/raft-core/codec'
+import { Reader, Writer } from '@coracle/raft-core/internal'
 import { ByteQueue } from '../../bytes/byte-queue.ts'
 
 export const TRANSFER_VERSION = 1

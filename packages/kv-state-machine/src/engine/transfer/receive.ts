@@ -1,5 +1,6 @@
 /** Loads a snapshot from another member into an empty store, flushing segments as they arrive. */
-import { CodecError, type Reader } from '@coracle/raft-core/codec'
+import { CodecError } from '@coracle/raft-core/codec'
+import type { Reader } from '@coracle/raft-core/internal'
 import { yieldToEventLoop, type Run } from '../../tasks/run.ts'
 import { readDead, readKeysInfo } from '../checkpoint/checkpoint-file.ts'
 import type { Checkpoints } from '../checkpoint/checkpoints.ts'

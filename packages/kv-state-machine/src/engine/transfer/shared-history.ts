@@ -1,4 +1,4 @@
-import { assert } from '@coracle/raft-core'
+import { assert } from '@coracle/raft-core/internal'
 import { VarintReader } from '../../bytes/varint.ts'
 import type { Task } from '../../tasks/task.ts'
 import { decodeColumns, encodeColumns } from '../log/columns-codec.ts'

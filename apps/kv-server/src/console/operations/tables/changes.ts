@@ -1,7 +1,7 @@
 /** Modifies rows and jobs using `@coracle/tables` transactions. */
 import type { EtcdClient } from '@coracle/etcd-client'
 import { type Key as RowKey, TablesError } from '@coracle/tables'
-import { changeJobs, ConflictError, fetchDeadIds, writeRow } from '@coracle/tables/inspect'
+import { changeJobs, ConflictError, fetchDeadIds, writeRow } from '@coracle/tables/internal'
 import { ConsoleError } from '../failure.ts'
 import { formatKey, parseKey } from '../key-text.ts'
 import type { Caller, Handlers } from '../operation.ts'

@@ -1,7 +1,7 @@
 /** Discovers `@coracle/tables` databases by scanning the keyspace, because there is no registry. */
 import type { Key, RequestOf, ResponseOf } from '@coracle/console/api'
-import { TablesLayout } from '@coracle/etcd-protocol'
-import { isDatabase, Reader } from '@coracle/tables/inspect'
+import { TablesLayout } from '@coracle/etcd-protocol/internal'
+import { isDatabase, Reader } from '@coracle/tables/internal'
 import { children } from '../children.ts'
 import { toFailure } from '../failure.ts'
 import { parseKey } from '../key-text.ts'

@@ -8,7 +8,7 @@ import {
   fetchRows,
   type FoundJob,
   type StoredRow,
-} from '@coracle/tables/inspect'
+} from '@coracle/tables/internal'
 import { formatKey, parseKey } from '../key-text.ts'
 import type { Handlers } from '../operation.ts'
 import { shorten, splitFields, toCells } from './cells.ts'

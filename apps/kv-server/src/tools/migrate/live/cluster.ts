@@ -1,5 +1,5 @@
 /** A connection to the source or target cluster of a migration. */
-import { ANY_KEY, nullIf } from '@coracle/backup/follow'
+import { ANY_KEY, nullIf } from '@coracle/backup/internal'
 import { Code, type EtcdClient, etcdClient } from '@coracle/etcd-client'
 import type { Access } from '../operator/access.ts'
 

@@ -1,6 +1,6 @@
 /** Compares two clusters without blocking writes. */
 import { inspect } from 'node:util'
-import { ANY_KEY, fetchRevision, fetchUsers, nullIf } from '@coracle/backup/follow'
+import { ANY_KEY, fetchRevision, fetchUsers, nullIf } from '@coracle/backup/internal'
 import { ClientError, Code } from '@coracle/etcd-client'
 import { toBigInt } from '@coracle/etcd-protocol'
 import { authNotEnabled, compacted } from '@coracle/etcd-protocol/errors'

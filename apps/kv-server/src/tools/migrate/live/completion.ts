@@ -1,5 +1,5 @@
 /** Completes or rolls back a migration. */
-import { fetchRevision } from '@coracle/backup/follow'
+import { fetchRevision } from '@coracle/backup/internal'
 import { ClientError, etcdClient, type Status } from '@coracle/etcd-client'
 import { withEndpoint } from '../../../base/member-endpoint.ts'
 import type { Access } from '../operator/access.ts'

@@ -1,10 +1,10 @@
 /** A migration target that implements the coracle.Migration service. */
 import { addAbortListener, once } from 'node:events'
-import { type Batch, countBytes } from '@coracle/backup/follow'
+import { type Batch, countBytes } from '@coracle/backup/internal'
 import { ClientError, Code, type DuplexStream, type EtcdClient } from '@coracle/etcd-client'
 import { fromBigInt, type Init, toSafeInteger } from '@coracle/etcd-protocol'
 import type { Event, MigrationState, ReplayRequest } from '@coracle/etcd-protocol/wire'
-import type { MigrationPhase } from '@coracle/kv-state-machine'
+import type { MigrationPhase } from '@coracle/kv-state-machine/internal'
 import type { Cluster } from './cluster.ts'
 import type { Target, TargetState } from './target.ts'
 import { splitIntoChunks } from './tasks.ts'

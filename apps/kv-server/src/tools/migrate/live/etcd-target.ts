@@ -1,5 +1,5 @@
 /** A migration target that supports only the etcd API. */
-import { inParallel, nullIf } from '@coracle/backup/follow'
+import { inParallel, nullIf } from '@coracle/backup/internal'
 import { Code, type GrantedLease } from '@coracle/etcd-client'
 import { fromBigInt } from '@coracle/etcd-protocol'
 import type { Cluster } from './cluster.ts'

@@ -2,7 +2,7 @@
  * Replays source revisions on an etcd target. Transactions are pipelined, and guard conditions
  * ensure that they are applied in order.
  */
-import type { Revision } from '@coracle/backup/follow'
+import type { Revision } from '@coracle/backup/internal'
 import { ClientError, Code, type EtcdClient } from '@coracle/etcd-client'
 import { fromBigInt, type Init, toSafeInteger } from '@coracle/etcd-protocol'
 import type { Event, RequestOp, ResponseHeader, TxnRequest } from '@coracle/etcd-protocol/wire'

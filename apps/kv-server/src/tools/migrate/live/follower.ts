@@ -6,9 +6,9 @@ import {
   Follower,
   nullIf,
   sleepOrThrow,
-} from '@coracle/backup/follow'
+} from '@coracle/backup/internal'
 import { Code } from '@coracle/etcd-client'
-import { hasCode } from '@coracle/etcd-client/carrier'
+import { hasCode } from '@coracle/etcd-client/internal'
 import { MigrationError, START_AGAIN } from '../operator/error.ts'
 import { findOldestRevision } from './cluster.ts'
 import { fetchBothRevisions, fetchFollowingState } from './migration-status.ts'

@@ -1,5 +1,6 @@
 /** Blocks writes on the source by raising a CORRUPT alarm, which makes etcd read-only. */
-import { type Freeze, freezeId, freezeOf, fromBigInt } from '@coracle/etcd-protocol'
+import { fromBigInt } from '@coracle/etcd-protocol'
+import { type Freeze, freezeId, freezeOf } from '@coracle/etcd-protocol/internal'
 import { AlarmRequest_AlarmAction, AlarmType } from '@coracle/etcd-protocol/wire'
 import type { Cluster } from './cluster.ts'
 import type { Target, TargetState } from './target.ts'

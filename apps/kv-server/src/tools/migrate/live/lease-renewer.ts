@@ -2,7 +2,7 @@
  * Keeps copied leases alive on an etcd target during a migration. Clients send keep-alives only to
  * the source cluster, so the copies would otherwise expire.
  */
-import { sleepOrThrow } from '@coracle/backup/follow'
+import { sleepOrThrow } from '@coracle/backup/internal'
 import { ClientError, Code, type EtcdClient } from '@coracle/etcd-client'
 import { fromBigInt, toSafeInteger } from '@coracle/etcd-protocol'
 import { splitIntoChunks } from './tasks.ts'

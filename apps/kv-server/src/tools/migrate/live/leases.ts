@@ -1,5 +1,5 @@
 /** The final lease sync of a migration, which copies leases without attached keys. */
-import { fetchLeaseIds, fetchTtls, toGrants, without } from '@coracle/backup/follow'
+import { fetchLeaseIds, fetchTtls, toGrants, without } from '@coracle/backup/internal'
 import type { Clusters } from './target.ts'
 
 /**

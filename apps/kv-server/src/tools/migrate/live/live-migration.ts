@@ -1,6 +1,6 @@
 /** Runs a live migration up to and including the cutover. Resumes an interrupted migration. */
 import { createInterface } from 'node:readline'
-import { alongside, fetchRevision, type Task } from '@coracle/backup/follow'
+import { alongside, fetchRevision, type Task } from '@coracle/backup/internal'
 import { explain } from '../../../base/log/explain.ts'
 import { MigrationError } from '../operator/error.ts'
 import { say } from '../operator/say.ts'

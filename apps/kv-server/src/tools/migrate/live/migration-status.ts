@@ -2,9 +2,9 @@
  * Determines the current migration phase by querying both clusters. The `migrate` command keeps no
  * local state.
  */
-import { fetchRevision, nullIf } from '@coracle/backup/follow'
+import { fetchRevision, nullIf } from '@coracle/backup/internal'
 import { Code } from '@coracle/etcd-client'
-import type { Freeze } from '@coracle/etcd-protocol'
+import type { Freeze } from '@coracle/etcd-protocol/internal'
 import { MigrationError, START_AGAIN } from '../operator/error.ts'
 import { fetchMigrationState } from './coracle-target.ts'
 import { fetchFreezes, freezeFor } from './freeze.ts'

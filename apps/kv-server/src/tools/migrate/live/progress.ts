@@ -1,5 +1,5 @@
 /** Reports replication lag, as a status line on a terminal or as periodic log lines otherwise. */
-import { fetchRevision, sleepOrThrow } from '@coracle/backup/follow'
+import { fetchRevision, sleepOrThrow } from '@coracle/backup/internal'
 import { statusLine } from '../../../base/terminal/status-line.ts'
 import { say } from '../operator/say.ts'
 import type { Cluster } from './cluster.ts'

@@ -1,5 +1,5 @@
 /** Live migration steps that connect to both clusters. */
-import { fetchRevision } from '@coracle/backup/follow'
+import { fetchRevision } from '@coracle/backup/internal'
 import { explain } from '../../../base/log/explain.ts'
 import type { Access } from '../operator/access.ts'
 import { MigrationError } from '../operator/error.ts'

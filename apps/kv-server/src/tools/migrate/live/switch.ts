@@ -2,7 +2,7 @@
  * Cutover: makes the source read-only, waits for the target to catch up, and makes the target
  * writable.
  */
-import { alongside, fetchRevision, sleepOrThrow } from '@coracle/backup/follow'
+import { alongside, fetchRevision, sleepOrThrow } from '@coracle/backup/internal'
 import { explain } from '../../../base/log/explain.ts'
 import { MigrationError } from '../operator/error.ts'
 import type { TargetFollower } from './follower.ts'

@@ -2,8 +2,8 @@
  * The interface to a migration's target cluster. It has one implementation for Coracle's migration
  * service and one for the standard etcd API.
  */
-import type { Batch } from '@coracle/backup/follow'
-import type { Migration, MigrationTransition } from '@coracle/kv-state-machine'
+import type { Batch } from '@coracle/backup/internal'
+import type { Migration, MigrationTransition } from '@coracle/kv-state-machine/internal'
 import type { Cluster } from './cluster.ts'
 
 export type TargetState = Omit<Migration, 'copiedRenewal'>

@@ -1,7 +1,7 @@
 /** Retry and batching helpers for migrations. */
-import { sleepOrThrow, type Task } from '@coracle/backup/follow'
+import { sleepOrThrow, type Task } from '@coracle/backup/internal'
 import { ClientError, Code } from '@coracle/etcd-client'
-import { hasCode } from '@coracle/etcd-client/carrier'
+import { hasCode } from '@coracle/etcd-client/internal'
 import { authOldRevision, noSpace } from '@coracle/etcd-protocol/errors'
 
 const RETRY_MS = 500

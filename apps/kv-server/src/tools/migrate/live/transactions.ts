@@ -1,5 +1,5 @@
 /** Converts revisions to etcd transactions, with guard conditions that enforce ordering. */
-import type { Revision } from '@coracle/backup/follow'
+import type { Revision } from '@coracle/backup/internal'
 import type { Init } from '@coracle/etcd-protocol'
 import {
   type Compare,

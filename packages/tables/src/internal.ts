@@ -1,12 +1,10 @@
 /**
- * Database inspection API for the web console. It does not need the application's table
- * definitions.
+ * Exports for the other Coracle packages. They can change in any minor release.
  *
- * @internal
  * @packageDocumentation
  */
-export { fetchContents, isDatabase } from './inspection/contents.ts'
 export { changeJobs, ConflictError, writeRow } from './edits.ts'
+export { fetchContents, isDatabase } from './inspection/contents.ts'
 export { fetchDeadIds, fetchJobs, fetchOldest, type FoundJob } from './inspection/jobs.ts'
 export { Reader } from './inspection/reader.ts'
 export { fetchRows, type StoredRow } from './inspection/rows.ts'

@@ -1,13 +1,12 @@
 /**
- * Support for custom transports, such as an in-process server, and utilities shared with dependent
- * packages.
+ * Exports for the other Coracle packages. They can change in any minor release.
  *
- * @internal
  * @packageDocumentation
  */
+export { verifySnapshot } from './admin/maintenance.ts'
 export { checkType, copyOptions, omitUndefined } from './arguments.ts'
 export { AbortScope, interruptible, onAbort, unlessAborted, whenAborted } from './call/abort.ts'
-export { captureContext, detached, type InContext } from './call/async-context.ts'
+export { captureContext, detached } from './call/async-context.ts'
 export {
   type Carrier,
   type Connection,
@@ -16,8 +15,9 @@ export {
   type PendingCall,
   type Stream,
 } from './call/carrier.ts'
-export { Clock, ENVIRONMENT } from './call/clock.ts'
 export { isClientShutdown } from './call/client-error.ts'
+export { Clock, ENVIRONMENT } from './call/clock.ts'
+export type { Environment } from './call/environment.ts'
 export { hasCode, hasMessage, isFull, isOutage } from './call/error-kinds.ts'
 export {
   findLocalMember,
@@ -28,6 +28,7 @@ export {
 export type { Method } from './call/methods.ts'
 export { CLIENT_OPTIONS, MISTAKEN_OPTIONS, type TracedOptions } from './call/options.ts'
 export { verdictOf } from './call/retry-policy.ts'
-export { type CarriedClientOptions, clientOver } from './client.ts'
-export type { Environment } from './call/environment.ts'
-export { emitWarning, type WarningCode, warnOfError } from './warnings.ts'
+export { clientOver } from './client.ts'
+export { type Interval, intervalOf } from './kv/keys.ts'
+export { checkHostName, trustAuthorities } from './network/trust.ts'
+export { emitWarning, warnOfError } from './warnings.ts'
