@@ -224,7 +224,6 @@ const OWN_OPTIONS: Record<Exclude<keyof MemberOptions<unknown>, keyof NodeOption
   copyCommands: true,
 }
 
-/** @internal */
 export const MEMBER_OPTIONS = Object.keys({
   ...OWN_OPTIONS,
   ...resolveOptions({}),

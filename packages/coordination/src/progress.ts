@@ -13,11 +13,7 @@
  * These fields cannot go in a separate key, because users may lack permission to write it.
  */
 
-/**
- * The state that a schedule's cursor stores.
- *
- * @internal
- */
+/** The state that a schedule's cursor stores. */
 export interface Progress {
   /**
    * The scheduled time of the most recently started run. Before the first run, this is the time
@@ -37,11 +33,7 @@ export interface Progress {
 
 const MAX_ATTEMPTS = 999_999
 
-/**
- * Returns null if the string is malformed.
- *
- * @internal
- */
+/** Returns null if the string is malformed. */
 export function parseProgress(text: string): Progress | null {
   const [, time = '', state, scheduleHash, attempts = '1', shutdowns] =
     /^(\S+) (pending|passed) (?:0(\d{10})(\d{6})(?:0(\d{6}))?)?\d+$/.exec(text) ?? []

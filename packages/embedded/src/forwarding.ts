@@ -10,7 +10,6 @@ const MARK = 'forward '
 
 type Reply = { response: string } | { code: number; message: string } | null
 
-/** @internal */
 export class Forwarding {
   /**
    * The server that handles forwarded requests. While it is null, senders get a "not executed"

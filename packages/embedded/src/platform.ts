@@ -5,7 +5,6 @@ import type { Environment } from '@coracle/raft-core'
 import type { WaitForSpace } from '@coracle/storage-file'
 import { locateLog, openKeys } from './directory.ts'
 
-/** @internal */
 export interface Platform {
   /** Unset in production, because a member with a custom environment cannot use a worker thread. */
   readonly environment?: Environment

@@ -3,7 +3,6 @@
  * `coracle status`.
  */
 
-/** @internal */
 export const BACKUP_KEYS = {
   prefix: '.coracle/backup/',
   status: '.coracle/backup/status',
@@ -16,11 +15,7 @@ export const BACKUP_KEYS = {
   election: 'runners',
 } as const
 
-/**
- * The JSON value stored under the status key.
- *
- * @internal
- */
+/** The JSON value stored under the status key. */
 export interface BackupStatus {
   /**
    * A random id that links the cluster to its backup archive. Clusters restored from the archive
@@ -77,8 +72,6 @@ export interface BackupStatus {
 /**
  * Parses the stored backup status, or returns null if the value is malformed. The value needs
  * validation because any client can write to the status key.
- *
- * @internal
  */
 export function parseBackupStatus(text: string): BackupStatus | null {
   try {
@@ -103,8 +96,6 @@ export function parseBackupStatus(text: string): BackupStatus | null {
  *
  * If the backup agent stops, its election key is deleted. That deletion counts as a write, so the
  * reported lag then grows even in an idle cluster.
- *
- * @internal
  */
 export function measureBackupAge(
   { revision, coveredRevision = Infinity, time, problem }: BackupStatus,

@@ -6,11 +6,7 @@
  * value that identifies the migration.
  */
 
-/**
- * Identifies the migration that blocked writes on a source cluster.
- *
- * @internal
- */
+/** Identifies the migration that blocked writes on a source cluster. */
 export interface Freeze {
   /** The lower 32 bits of the destination cluster's id. */
   readonly target: number
@@ -23,19 +19,13 @@ export interface Freeze {
 
 const MARK = 0xc0acn
 
-/**
- * Encodes a migration's identifier as the member id of a CORRUPT alarm.
- *
- * @internal
- */
+/** Encodes a migration's identifier as the member id of a CORRUPT alarm. */
 export function freezeId({ target, attempt }: Freeze): bigint {
   return (MARK << 48n) | (BigInt(target) << 16n) | BigInt(attempt)
 }
 
 /**
  * Decodes an alarm's unsigned member id. Returns null if the alarm was not raised by a migration.
- *
- * @internal
  */
 export function freezeOf(memberId: bigint): Freeze | null {
   if (memberId >> 48n !== MARK) return null

@@ -12,8 +12,6 @@ const HEX = Array.from({ length: 256 }, (_, byte) => `\\x${byte.toString(16).pad
 /**
  * Formats a key losslessly. Backslashes are doubled, and non-printable characters and invalid UTF-8
  * are escaped as `\xNN`.
- *
- * @internal
  */
 export function formatKey(key: Uint8Array | string): string {
   return escaped(key, (character) => {
@@ -25,8 +23,6 @@ export function formatKey(key: Uint8Array | string): string {
 /**
  * Converts bytes to a string, calling `escape` for each quote, backslash or character outside
  * printable ASCII. Invalid UTF-8 bytes become `\xNN`.
- *
- * @internal
  */
 export function escaped(bytes: Uint8Array | string, escape: (character: string) => string): string {
   return Buffer.from(bytes)
@@ -39,11 +35,7 @@ export function escaped(bytes: Uint8Array | string, escape: (character: string) 
     })
 }
 
-/**
- * Escapes every byte as `\xNN`.
- *
- * @internal
- */
+/** Escapes every byte as `\xNN`. */
 export function hexEscaped(bytes: Uint8Array | string): string {
   if (typeof bytes === 'string' && bytes.length === 1 && isAscii(bytes)) return escapeByte(bytes)
   return Buffer.from(bytes).toString('hex').replaceAll(/../g, '\\x$&')

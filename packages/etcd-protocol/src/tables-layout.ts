@@ -5,8 +5,6 @@
  * Each table, index and queue has its own key prefix, called a keyspace. For example, the database
  * `shop/` stores the table `users` under `shop/users/`. Metadata keys start with a dot, as in
  * `shop/.catalog`. Keyspace names cannot start with a dot.
- *
- * @internal
  */
 export class TablesLayout {
   /** Name of the lock used to run transactions one at a time after repeated conflicts. */
@@ -150,7 +148,5 @@ export class TablesLayout {
 /**
  * An in-place restore locks a `@coracle/tables` database by replacing its catalog with this value.
  * Database operations wait until the real catalog is restored.
- *
- * @internal
  */
 export const CLOSED_CATALOG = '{"format":"put-back"}'

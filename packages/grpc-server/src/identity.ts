@@ -2,7 +2,6 @@
 import type { Socket } from 'node:net'
 import { type PeerCertificate, TLSSocket } from 'node:tls'
 
-/** @internal */
 export interface Identity {
   /** `address:port` of the client. */
   readonly peer: string
@@ -26,8 +25,6 @@ function commonNameOf(socket: Partial<Socket>): string | undefined {
 /**
  * Returns the certificate subject's common name. If there are several, as in the directory name
  * `CN=Users, CN=alice`, the last is used, matching Go's `pkix.Name`.
- *
- * @internal
  */
 export function findCommonName(certificate: PeerCertificate): string | undefined {
   // Node's types are inaccurate: `subject` is absent without a certificate, and `CN` may be an

@@ -12,8 +12,6 @@ const hooks = /* @__PURE__ */ builtinModule?.('node:async_hooks')
 /**
  * Binds `action` to the current async context. A faster equivalent of `AsyncResource.bind`,
  * suitable for calling on every request.
- *
- * @internal
  */
 export function bindContext<Args extends unknown[], Result>(
   action: (...args: Args) => Result,

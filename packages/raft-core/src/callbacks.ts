@@ -6,18 +6,12 @@ type Handler = (error: unknown) => void
 /**
  * Handles the rejection of a callback's result. TypeScript accepts an async function wherever a
  * callback returns `void`, so any such result may be a promise.
- *
- * @internal
  */
 export function catchRejection(result: unknown, handle: Handler): void {
   if (typeof result === 'object' && result !== null) Promise.resolve(result).catch(handle)
 }
 
-/**
- * Wraps a callback, so that both its exceptions and its rejections go to `handle`.
- *
- * @internal
- */
+/** Wraps a callback, so that both its exceptions and its rejections go to `handle`. */
 export function guardCallback<Args extends unknown[]>(
   callback: (...args: Args) => unknown,
   handle: Handler,
@@ -33,8 +27,6 @@ export function guardCallback<Args extends unknown[]>(
 
 /**
  * Wraps a callback, so that its rejection becomes a process warning. Exceptions reach the caller.
- *
- * @internal
  */
 export function warnOnRejection<Args extends unknown[]>(
   name: string,
@@ -46,8 +38,6 @@ export function warnOnRejection<Args extends unknown[]>(
 
 /**
  * Sends warnings to an `onWarning` option, or emits them if it is omitted. The result never throws.
- *
- * @internal
  */
 export function warnThrough(onWarning: Warn | undefined): SafeWarn {
   const guarded = guardCallback(onWarning ?? emitWarning, warnOfFailure('onWarning'))
@@ -57,8 +47,6 @@ export function warnThrough(onWarning: Warn | undefined): SafeWarn {
 /**
  * Returns a handler that emits a process warning. It reports only the first failure, because a
  * callback such as `trace` runs for every message.
- *
- * @internal
  */
 export function warnOfFailure(name: string): Handler {
   let hasWarned = false

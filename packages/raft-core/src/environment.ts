@@ -29,11 +29,7 @@ export interface Environment {
   after?(delayMs: number, callback: () => void): () => void
 }
 
-/**
- * Starts a one-shot timer in any environment. Returns a function that cancels the timer.
- *
- * @internal
- */
+/** Starts a one-shot timer in any environment. Returns a function that cancels the timer. */
 export function runAfter(
   timers: Pick<Environment, 'every' | 'after'>,
   delayMs: number,
@@ -81,8 +77,6 @@ const MAX_DELAY_MS = 2 ** 31 - 1
 /**
  * Limits a delay to 24.8 days, the maximum that `setTimeout` supports. A longer timer therefore
  * fires early. If that is not acceptable, use the timers of `Environment`, which have no limit.
- *
- * @internal
  */
 export function capDelay(delayMs: number): number {
   return Math.min(delayMs, MAX_DELAY_MS)

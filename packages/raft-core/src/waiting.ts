@@ -4,11 +4,7 @@
  */
 import { type Environment, runAfter } from './environment.ts'
 
-/**
- * Resolves with true after the delay, or with false as soon as the signal aborts.
- *
- * @internal
- */
+/** Resolves with true after the delay, or with false as soon as the signal aborts. */
 export function sleep(timers: Environment, ms: number, signal?: AbortSignal): Promise<boolean> {
   return new Promise((resolve) => {
     if (signal?.aborted) return resolve(false)
@@ -22,11 +18,7 @@ export function sleep(timers: Environment, ms: number, signal?: AbortSignal): Pr
   })
 }
 
-/**
- * Resolves in a later event-loop iteration, so that timers and I/O can run first.
- *
- * @internal
- */
+/** Resolves in a later event-loop iteration, so that timers and I/O can run first. */
 export function nextTurn(environment: Pick<Environment, 'schedule'>): Promise<void> {
   return new Promise((resolve) => environment.schedule(resolve))
 }
@@ -35,8 +27,6 @@ export function nextTurn(environment: Pick<Environment, 'schedule'>): Promise<vo
  * Waits for `work`, or rejects with the abort reason if the signal aborts first. Using
  * `Promise.race` with a shared abort promise would leak memory, because that promise would keep
  * every result alive.
- *
- * @internal
  */
 export function unlessAborted<Value>(work: Promise<Value>, signal?: AbortSignal): Promise<Value> {
   if (!signal) return work
@@ -51,8 +41,6 @@ export function unlessAborted<Value>(work: Promise<Value>, signal?: AbortSignal)
  *
  * Replaces `AbortSignal.any`, which leaks memory if a source is long-lived: up to 2.6 kB per call
  * on Node.js 20, and 1.1 kB on Node.js 24 if the result still has a listener.
- *
- * @internal
  */
 export class AbortScope extends AbortController implements Disposable {
   readonly #unlinks: (() => void)[] = []
@@ -88,8 +76,6 @@ function doNothing(): void {}
 /**
  * Calls `listener` on abort, or immediately if already aborted. Returns an unsubscribe function. Use it
  * for every signal that a caller passes in.
- *
- * @internal
  */
 export function onAbort(signal: AbortSignal | undefined, listener: () => void): () => void {
   if (signal?.aborted) listener()

@@ -1,17 +1,11 @@
 /** Reports likely mistakes, and problems that no call can report as an error. */
 import type { WarningCode } from './warning-codes.ts'
 
-/**
- * Emits a warning, and may throw an exception from the application's callback.
- *
- * @internal
- */
+/** Emits a warning, and may throw an exception from the application's callback. */
 export type Warn = (message: string, code: WarningCode) => void
 
 /**
  * A `Warn` that never throws, so that a running node can call it. Only `warnThrough` creates one.
- *
- * @internal
  */
 export type SafeWarn = Warn & { readonly neverThrows: true }
 
@@ -29,8 +23,6 @@ interface Host {
 /**
  * Emits a process warning, or logs to the console in a browser. It takes a string, because Node
  * rejects an Error that was created in another VM context, as happens under Jest.
- *
- * @internal
  */
 export function emitWarning(message: string, code: WarningCode): void {
   const host = globalThis as Host
@@ -107,8 +99,6 @@ export function warnInGroup(name: string, warn: Warn, message: string, code: War
 /**
  * Emits one warning that names every unknown option, and returns the known options. Unknown options
  * are not rejected, because programs may pass one configuration object to several functions.
- *
- * @internal
  */
 export function warnUnknownOptions<Options extends object>(
   caller: string,
@@ -138,11 +128,7 @@ const SYNONYMS = new Map([
   ['cafile', 'ca'],
 ])
 
-/**
- * Returns a message such as `unknown option ssl: did you mean tls?`.
- *
- * @internal
- */
+/** Returns a message such as `unknown option ssl: did you mean tls?`. */
 export function describeUnknownOption(name: string, known: readonly string[]): string {
   const given = name.toLowerCase()
   const distances = known.map((each) =>

@@ -2,7 +2,6 @@
 import { AbortScope, isDiskFull } from '@coracle/raft-core/internal'
 import type { WaitForSpace } from './full-disk.ts'
 
-/** @internal */
 export interface DiskSpace extends WaitForSpace, Disposable {
   /** Whether any write is waiting for disk space. */
   readonly isFull: () => boolean
@@ -10,7 +9,6 @@ export interface DiskSpace extends WaitForSpace, Disposable {
   warnings(): readonly string[]
 }
 
-/** @internal */
 export interface ShortageLog {
   began(warning: string, error: unknown): void
   ended(message: string): void
@@ -19,8 +17,6 @@ export interface ShortageLog {
 /**
  * Creates a policy under which writes wait for resources until `stop` aborts or the policy is
  * disposed. Each outage is logged once, regardless of how many writes are blocked.
- *
- * @internal
  */
 export function diskSpace(log: ShortageLog, stop?: AbortSignal): DiskSpace {
   const scope = new AbortScope(stop)

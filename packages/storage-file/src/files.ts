@@ -58,11 +58,7 @@ export async function writeFully(
   }
 }
 
-/**
- * Reads `length` bytes at `position`, or fewer at end of file.
- *
- * @internal
- */
+/** Reads `length` bytes at `position`, or fewer at end of file. */
 export async function readFully(
   file: {
     read(
@@ -88,8 +84,6 @@ export async function readFully(
 /**
  * Atomically replaces a file. After a crash or an error, it has either the old or the new content,
  * and the file `temporary` may remain.
- *
- * @internal
  */
 export async function replaceFile(
   path: string,

@@ -7,8 +7,6 @@ import { removeFile, replaceFile } from './files.ts'
 /**
  * Atomically and durably replaces the file that {@link resolveFile} returns for `path`. Only the
  * owner can read the new file. If the process is killed, a file named `FILE.ID.part` may remain.
- *
- * @internal
  */
 export async function saveFile(path: string, chunks: AsyncIterable<Uint8Array>): Promise<void> {
   const file = resolveFile(path)
@@ -27,8 +25,6 @@ export async function saveFile(path: string, chunks: AsyncIterable<Uint8Array>):
  * Returns the absolute path that a rename must replace in order to write to `path`. Follows
  * symbolic links, even if the target does not exist. Throws if the target's directory is missing,
  * or if the target is not a regular file.
- *
- * @internal
  */
 export function resolveFile(path: string): string {
   // `stat` also throws for a loop of links, which ends the recursion.

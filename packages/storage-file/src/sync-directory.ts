@@ -11,11 +11,7 @@ export function syncDirectory(path: string): Promise<void> {
   return fsyncDirectory(fs, path)
 }
 
-/**
- * Fsyncs a directory and all its ancestors.
- *
- * @internal
- */
+/** Fsyncs a directory and all its ancestors. */
 export function syncPath(location: string): Promise<void> {
   return fsyncPath(fs, nodePath, location)
 }

@@ -8,7 +8,6 @@ import { type Clock, systemClock } from '../base/clock.ts'
 import { spool } from '../base/spool.ts'
 import { openLocation } from './location.ts'
 
-/** @internal */
 export interface Platform {
   readonly clock: Clock
   readonly openLocation: typeof openLocation

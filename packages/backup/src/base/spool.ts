@@ -12,8 +12,6 @@ const CHUNK_BYTES = 1 << 20
  * Writes a stream to a temporary file, to allow random access. The file is created on the same file
  * system as `location`, because the system temporary directory is often in memory. The file is
  * unlinked immediately, so it is not left behind after a crash.
- *
- * @internal
  */
 export async function spool(
   chunks: AsyncIterable<Uint8Array>,
@@ -34,7 +32,6 @@ export async function spool(
   }
 }
 
-/** @internal */
 export async function* readRange(
   file: EtcdDatabaseFile,
   from = 0,

@@ -9,8 +9,6 @@ const BILLION = 1_000_000_000
 /**
  * Returns the initial state for a restored cluster that starts at `revision`. Alarms are cleared,
  * because they refer to the old cluster's members.
- *
- * @internal
  */
 export function toFirstContents(saved: KvContents, revision: number): KvContents {
   return { ...skipTo(revision, saved), alarms: [] }
@@ -19,8 +17,6 @@ export function toFirstContents(saved: KvContents, revision: number): KvContents
 /**
  * Advances the revision and marks all earlier history as compacted. A client that resumes from an
  * old revision then gets a compaction error instead of stale data.
- *
- * @internal
  */
 function skipTo(revision: number, saved: KvContents): KvContents {
   return revision === saved.revision ? saved : { ...saved, revision, compactRevision: revision }

@@ -74,8 +74,6 @@ export async function startBackup(
 /**
  * Validates the options and returns a function that starts the agent. The caller can discard the
  * function without any cleanup.
- *
- * @internal
  */
 export async function prepareBackup(
   options: BackupOptions,

@@ -46,11 +46,7 @@ export async function* encodeBackup(
   yield new Uint8Array(hash.digest())
 }
 
-/**
- * Single-pass backup reader. Throws a RangeError for malformed input.
- *
- * @internal
- */
+/** Single-pass backup reader. Throws a RangeError for malformed input. */
 export class BackupReader implements AsyncDisposable {
   readonly #source: AsyncGenerator<Uint8Array>
   readonly #hash = createHash('sha256')

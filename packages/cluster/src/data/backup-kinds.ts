@@ -38,12 +38,10 @@ const OWNERS = {
   other: { whose: 'another state machine', how: 'restoreBackup of @coracle/cluster' },
 }
 
-/** @internal */
 export function findPacking(head: Uint8Array): Packing | undefined {
   return find(PACKINGS, head)
 }
 
-/** @internal */
 export const findFormat: typeof findBackupKind = findBackupKind
 
 export function findStateKind(firstChunk: Uint8Array): StateKind | 'other' {

@@ -18,8 +18,6 @@ const MAX_LAYERS = 3
  * Disposing the result closes the source.
  *
  * Reading starts immediately, so that the source stream cannot emit an unhandled `error` event.
- *
- * @internal
  */
 export async function unpackBackup(
   source: BackupSource,

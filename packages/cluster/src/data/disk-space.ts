@@ -4,8 +4,6 @@ import { diskSpace, type DiskSpace } from '@coracle/storage-file/internal'
 /**
  * Creates a `DiskSpace` that pauses writes and logs an error when the disk is full or the process
  * runs out of file descriptors.
- *
- * @internal
  */
 export function loggedDiskSpace(log: Log): DiskSpace {
   return diskSpace({

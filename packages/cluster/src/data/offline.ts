@@ -126,8 +126,6 @@ export async function restoreBackup(
 
 /**
  * Lower-level form of {@link restoreBackup}, for packages that validate or convert the snapshot.
- *
- * @internal
  */
 export async function restoreSnapshot(
   last: Position,
@@ -190,11 +188,7 @@ export async function bootstrapMember(options: BootstrapMemberOptions): Promise<
   )
 }
 
-/**
- * Rejects if the target contains data. Lets a restore fail before doing expensive preparation.
- *
- * @internal
- */
+/** Rejects if the target contains data. Lets a restore fail before doing expensive preparation. */
 export async function checkEmpty(options: DataOptions): Promise<void> {
   if (!(await withData(options, async ({ isEmpty }) => isEmpty))) throw notEmpty()
 }

@@ -19,11 +19,7 @@ import { crc32c, decodeSnapshot } from '@coracle/kv-state-machine/internal'
 import { wrongBackupError } from '@coracle/raft-core/internal'
 import { readFully } from '@coracle/storage-file/internal'
 
-/**
- * A backup in any format. Its file must stay open while it is used.
- *
- * @internal
- */
+/** A backup in any format. Its file must stay open while it is used. */
 export interface BackupFile {
   /** Source cluster and log position. Present only in backups created by `member.backup()`. */
   readonly info?: BackupInfo
@@ -41,11 +37,7 @@ export interface BackupFile {
   contents(): Promise<KvContents>
 }
 
-/**
- * Rejects with a RangeError if the file is not a backup of a key-value server.
- *
- * @internal
- */
+/** Rejects with a RangeError if the file is not a backup of a key-value server. */
 export async function openBackupFile(file: EtcdDatabaseFile): Promise<BackupFile> {
   const head = await readFully(file.source, 0, SNAPSHOT_BLOCK_BYTES)
   switch (findFormat(head)) {

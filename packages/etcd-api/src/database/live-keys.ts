@@ -11,8 +11,6 @@ const latin1 = new TextDecoder('latin1')
  * Up to the compacted revision, each key appears only once, so every put counts as a key. After
  * that revision, a put with version 1 adds a key and a delete removes one. If a compaction was
  * interrupted, keys can appear repeatedly in the compacted history, and are tracked in a set.
- *
- * @internal
  */
 export class LiveKeys {
   readonly #compacted: number

@@ -89,11 +89,7 @@ export interface ClusteredServer<Started extends StartedMember>
   readonly member: Started
 }
 
-/**
- * Starts a cluster member with `options.cluster`, and serves the etcd API on it.
- *
- * @internal
- */
+/** Starts a cluster member with `options.cluster`, and serves the etcd API on it. */
 export async function startClusteredServer<Started extends StartedMember>(
   options: ClusteredServerOptions<Started>,
 ): Promise<ClusteredServer<Started>> {

@@ -126,8 +126,6 @@ const DIGEST_BYTES = 32
 /**
  * Streams a snapshot and verifies its trailing SHA-256 digest. The digest is withheld on a
  * mismatch, so that a corrupt snapshot also fails a length check.
- *
- * @internal
  */
 export async function* verifySnapshot(
   responses: AsyncIterable<wire.SnapshotResponse>,

@@ -12,8 +12,6 @@ export type Outcome = 'not-applied' | 'unknown'
 
 /**
  * Why a connection to one address failed. `code` is Node's, `NO_RESPONSE` or `CLOSED_IN_HANDSHAKE`.
- *
- * @internal
  */
 export interface ConnectError {
   readonly code?: string

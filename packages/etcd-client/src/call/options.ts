@@ -92,7 +92,6 @@ export interface ClientOptions {
   readonly trace?: ((event: ClientEvent) => void) | undefined
 }
 
-/** @internal */
 export const CLIENT_OPTIONS = [
   'namespace',
   'user',

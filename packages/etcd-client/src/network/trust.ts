@@ -17,8 +17,6 @@ const NETSCAPE_TYPE = '2.16.840.1.113730.1.1'
  * Returns TLS options that use each certificate as a trust anchor, whether root, intermediate or
  * leaf. By default, OpenSSL requires a root. Certificates that OpenSSL treats as CAs but Go does
  * not are skipped and passed to `onIgnored`.
- *
- * @internal
  */
 export function trustAuthorities(
   ca: NonNullable<Trust['ca']>,
@@ -36,8 +34,6 @@ export function trustAuthorities(
 /**
  * Implements `checkServerIdentity`. Matches subject alternative names as Go does (RFC 9525). Node's
  * common name fallback is allowed only if `ca` is omitted or includes a root CA.
- *
- * @internal
  */
 export function checkHostName(
   host: string,

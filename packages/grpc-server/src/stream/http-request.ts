@@ -30,8 +30,6 @@ const identities = new WeakMap<object, Identity>()
 /**
  * Returns the client identity for an HTTP/1.1 or HTTP/2 request, in the same form as for a gRPC
  * call.
- *
- * @internal
  */
 export function identifyCaller(request: HttpRequest): Identity {
   if (request instanceof Http2Request) return request.caller

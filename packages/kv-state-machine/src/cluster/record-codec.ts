@@ -14,18 +14,13 @@ import {
   type RevisionTimestamp,
 } from './records.ts'
 
-/**
- * The member ids under which the migration records are encoded.
- *
- * @internal
- */
+/** The member ids under which the migration records are encoded. */
 export const MIGRATION_RECORDS = {
   following: 'following',
   state: 'migration',
   parts: 'migration parts',
 } as const
 
-/** @internal */
 export const FROM_ETCD: MemberAttributes = { id: 'from etcd', name: '', clientUrls: [] }
 
 export const COMPACTION_NOTE_ID = 'compaction note'

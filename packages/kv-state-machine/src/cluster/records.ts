@@ -50,16 +50,10 @@ export const NO_RECORDS: ClusterRecords = {
  * - `following`: keys are modified only by replication from the source.
  * - `switched`: clients write to this cluster, but may still renew leases on the source.
  * - `finished`: the source is stopped.
- *
- * @internal
  */
 export type MigrationPhase = 'none' | 'copied' | 'following' | 'switched' | 'finished'
 
-/**
- * The status of a migration into this cluster.
- *
- * @internal
- */
+/** The status of a migration into this cluster. */
 export interface Migration {
   readonly phase: MigrationPhase
   /** Fencing token, incremented on each phase transition so that stale transitions are ignored. */

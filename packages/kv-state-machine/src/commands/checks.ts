@@ -53,7 +53,6 @@ export function checkTxn(request: TxnRequest, options: CheckOptions): KvCheckCod
   return finish(checkTxnInBatches(request, options))
 }
 
-/** @internal */
 export function* checkTxnInBatches(
   request: TxnRequest,
   options: CheckOptions,

@@ -9,8 +9,6 @@ import { checkRevision } from './range.ts'
 /**
  * A request to read either a list of keys or the first `limit` keys of a range, at a given
  * revision. Keys are latin1 strings for `lookUp`, and Unicode strings otherwise.
- *
- * @internal
  */
 export type Lookup = { readonly revision: number } & (
   | { readonly keys: readonly string[] }

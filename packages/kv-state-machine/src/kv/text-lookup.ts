@@ -18,11 +18,7 @@ import { type Lookup, MAX_LOOKUP_BYTES } from './lookup.ts'
 import { checkRevision } from './range.ts'
 import { ReadCache } from './read-cache.ts'
 
-/**
- * A key-value pair decoded as UTF-8. The object is cached and must not be modified.
- *
- * @internal
- */
+/** A key-value pair decoded as UTF-8. The object is cached and must not be modified. */
 export interface DecodedPair {
   readonly key: string
   readonly value: string

@@ -30,7 +30,6 @@ export function checkAutoCompaction(policy: AutoCompaction): void {
   else throw new TypeError("autoCompaction.mode must be 'periodic' or 'revision'")
 }
 
-/** @internal */
 export function warnUnknownCompactionOptions(policy: AutoCompaction, warn?: Warn): void {
   if (policy.mode === 'revision')
     warnUnknownOptions('autoCompaction', policy, ['mode', 'retention'], warn)

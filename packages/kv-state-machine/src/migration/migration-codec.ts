@@ -23,8 +23,6 @@ import type { LeaseGrantRequest } from '../commands/types.ts'
 /**
  * A command that changes the migration phase. It takes effect only if `epoch` and `revision` match
  * the current state.
- *
- * @internal
  */
 export interface MigrationTransition {
   readonly type: 'transition'
@@ -39,8 +37,6 @@ export interface MigrationTransition {
 /**
  * A batch of changes replicated from the source cluster. Lease grants are applied first, then the
  * revisions, then lease removals.
- *
- * @internal
  */
 export interface MigrationReplay {
   readonly type: 'replay'
@@ -87,8 +83,6 @@ const PART_HEADER_BYTES = 18
  *
  * Applying an entry returns either a failure or a transaction result, whose `succeeded` field is
  * false if a precondition was not met. Throws a RangeError if `maxBytes` is less than 19.
- *
- * @internal
  */
 export function encodeMigrationCommand(
   command: MigrationTransition | MigrationReplay,
@@ -114,8 +108,6 @@ export function encodeMigrationCommand(
 /**
  * Encodes a command that marks the cluster as the target of a migration, or that deletes its entire
  * migration state. Older releases understand it, so it works in a mixed-version cluster.
- *
- * @internal
  */
 export function encodeFollowCommand(following: boolean): Uint8Array {
   return following

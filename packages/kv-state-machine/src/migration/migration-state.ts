@@ -12,11 +12,7 @@ export const NO_MIGRATION: Migration = {
   copiedRenewal: 0,
 }
 
-/**
- * Returns the migration status as of the last applied command.
- *
- * @internal
- */
+/** Returns the migration status as of the last applied command. */
 export function migrationOf(state: {
   readonly revision: number
   member(id: string): MemberAttributes | null
@@ -41,8 +37,6 @@ export function migrationAt(
 
 /**
  * Whether the cluster is replicating from a migration source, and therefore rejects client writes.
- *
- * @internal
  */
 export function isFollowing(state: { member(id: string): MemberAttributes | null }): boolean {
   return readRecord(state, 'following') !== null
@@ -50,8 +44,6 @@ export function isFollowing(state: { member(id: string): MemberAttributes | null
 
 /**
  * Whether a lease is exempt from expiry because its owner may be renewing it on the source cluster.
- *
- * @internal
  */
 export function isLeaseHeld({ phase, copiedRenewal }: Migration, { renewal }: Lease): boolean {
   if (phase === 'following') return true

@@ -13,8 +13,6 @@ import { Loader } from './snapshot-codec.ts'
  * Decodes a snapshot without loading its history into memory. Only the metadata is read up front.
  * Each call to `changes()` on the result reopens the snapshot with `read` and streams the history.
  * Throws a CodecError if the snapshot is corrupt.
- *
- * @internal
  */
 export async function decodeSnapshot(read: () => AsyncIterable<Uint8Array>): Promise<KvContents> {
   const { loader, changes } = startDecoding(read())

@@ -60,18 +60,10 @@ export async function collect(chunks: AsyncIterable<Uint8Array>): Promise<Uint8A
   return joined(parts)
 }
 
-/**
- * Returns a seeded pseudorandom integer in [0, limit).
- *
- * @internal
- */
+/** Returns a seeded pseudorandom integer in [0, limit). */
 export type Random = (limit: number) => number
 
-/**
- * Creates a deterministic random number generator (mulberry32).
- *
- * @internal
- */
+/** Creates a deterministic random number generator (mulberry32). */
 export function seededRandom(seed: number): Random {
   let state = seed >>> 0
   return (limit) => {

@@ -16,18 +16,12 @@ const REPLACE_ADVICE = 'replace this member of the cluster by a new one'
 /**
  * Returns true for hidden files, and for files that an operating system or a file manager creates. They
  * are ignored in a data directory.
- *
- * @internal
  */
 export function isFileOfVolume(name: string): boolean {
   return name.startsWith('.') || SYSTEM_FILES.includes(name.toLowerCase())
 }
 
-/**
- * Creates the warning for an unused file that could not be deleted.
- *
- * @internal
- */
+/** Creates the warning for an unused file that could not be deleted. */
 export function cleanupError(location: string, name: string, cause: unknown): StorageError {
   const message = `keeps the unused file ${name} until a later start can delete it: ${String(cause)}`
   return new StorageError('IO_FAILED', message, { location, cause })
@@ -36,8 +30,6 @@ export function cleanupError(location: string, name: string, cause: unknown): St
 /**
  * Creates the error for corrupted data. Votes and acknowledged entries may be lost, so the node
  * must not rejoin with this data.
- *
- * @internal
  */
 export function corruptionError(location: string, what: string, cause?: unknown): StorageError {
   return new StorageError('CORRUPT', `is corrupted: ${what}`, {
@@ -50,8 +42,6 @@ export function corruptionError(location: string, what: string, cause?: unknown)
 /**
  * Creates the error for an existing node whose data is missing. If the directory still has the
  * storage's files, its volume is mounted, so a restart cannot help.
- *
- * @internal
  */
 export function lostDataError(
   location: string,
@@ -67,19 +57,16 @@ export function lostDataError(
   return new StorageError('CORRUPT', message, { location, reason, advice })
 }
 
-/** @internal */
 export function missingSnapshotError(location: string, name: string): StorageError {
   const what = `${name} is missing (do not copy another member's file, which has other data even if its name and size match)`
   return corruptionError(location, what)
 }
 
-/** @internal */
 export function foreignFileError(location: string, name: string): StorageError {
   const message = `contains a file that is not part of a storage: ${name}`
   return new StorageError('NOT_A_STORAGE', message, { location })
 }
 
-/** @internal */
 export function newerFormatError(
   location: string,
   { found, supported }: { readonly found: number; readonly supported: number },

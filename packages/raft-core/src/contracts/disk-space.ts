@@ -18,8 +18,6 @@ interface FileSystem {
  * Throws an error with the cause `ENOSPC` if a snapshot, of which `writtenBytes` are written, must not
  * grow by `nextBytes`. The reserve is `share` times that size, up to 64 MiB, so that a small snapshot still
  * fits on a small disk. Lower `share` if the log cannot be compacted without the snapshot.
- *
- * @internal
  */
 export function checkSpaceForSnapshot(
   location: string,
@@ -37,8 +35,6 @@ export function checkSpaceForSnapshot(
 /**
  * Throws an error with the cause `ENOSPC` unless a storage engine can write `outputBytes`, and still leave
  * space for concurrent appends.
- *
- * @internal
  */
 export function checkSpaceForCompaction(
   location: string,
@@ -60,11 +56,7 @@ function noSpaceError(location: string, message: string): StorageError {
   return new StorageError('IO_FAILED', message, { location, cause })
 }
 
-/**
- * Whether the free space is less than the reserve for the log.
- *
- * @internal
- */
+/** Whether the free space is less than the reserve for the log. */
 export function isDiskLow(fileSystem: FileSystem): boolean {
   return freeBytes(fileSystem) < RESERVE_BYTES
 }
@@ -74,11 +66,7 @@ function freeBytes({ blocks, bavail, bsize }: FileSystem): number {
   return blocks === 0 ? Infinity : bavail * bsize
 }
 
-/**
- * Whether an error, or one of its causes, reports a full disk or an exhausted quota.
- *
- * @internal
- */
+/** Whether an error, or one of its causes, reports a full disk or an exhausted quota. */
 export function isDiskFull(error: unknown): boolean {
   return hasErrorCode(error, ['ENOSPC', 'EDQUOT'])
 }

@@ -3,8 +3,6 @@ import { builtinModule } from '../builtin.ts'
 /**
  * Whether an error, or one of its causes, is one of these system errors. Compares the number too, because
  * Node.js has no code for some errors, such as `EDQUOT`, and `EOPNOTSUPP` on macOS.
- *
- * @internal
  */
 export function hasErrorCode(error: unknown, codes: readonly string[]): boolean {
   if (typeof error !== 'object' || error === null) return false

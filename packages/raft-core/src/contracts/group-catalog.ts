@@ -12,8 +12,6 @@ export interface GroupDisk {
 /**
  * Stores a host's records: one for the process, and one for each group name. The records are opaque
  * strings, and outlive the data of their groups. Each write is durable when it resolves.
- *
- * @internal
  */
 export interface GroupCatalog {
   /** Increases with the durable writes of groups, and decreases only if the directory is rolled back. */
@@ -28,7 +26,6 @@ export interface GroupCatalog {
   createGroup(name: string, record: string): Promise<void>
 }
 
-/** @internal */
 export interface CatalogEntry {
   readonly name: string
   /** False if the group's storage was deleted, or never created. */

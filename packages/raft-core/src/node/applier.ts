@@ -272,8 +272,6 @@ export class Applier<Result> {
 /**
  * Validates the result count before any proposal resolves. If a result were missing, callers would
  * receive each other's results.
- *
- * @internal
  */
 export function checkResults<Result>(
   commands: readonly Command[],
@@ -296,8 +294,6 @@ function commandsAmong(entries: readonly Entry[]): readonly Command[] {
 /**
  * Names the failed entries in an error from `apply`. The error object is kept, because programs
  * recognize it by its identity, class or code. A frozen error therefore stays unchanged.
- *
- * @internal
  */
 export function withEntries(error: unknown, commands: readonly Command[]): Error {
   const [from, to] = [commands[0]?.index, commands.at(-1)?.index]

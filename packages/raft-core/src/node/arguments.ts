@@ -28,7 +28,6 @@ import type { Waiting } from './requests.ts'
 
 const MAX_ID_BYTES = 255
 
-/** @internal */
 export function checkWaiting(options: Waiting): void {
   checkObject('options', options)
   if ('aborted' in options) throw wrongType('options', '{ signal }', options)
@@ -40,11 +39,7 @@ const MORE_CALL_OPTIONS: Readonly<Record<string, readonly string[]>> = {
   backup: ['consistency', 'encode'],
 }
 
-/**
- * Warns about the unknown options of a method. Too slow for `propose` and `read`.
- *
- * @internal
- */
+/** Warns about the unknown options of a method. Too slow for `propose` and `read`. */
 export function warnUnknownCallOptions(method: string, options: unknown, warn?: Warn): void {
   const known = ['signal', ...(MORE_CALL_OPTIONS[method] ?? [])]
   warnUnknownOptions<Record<string, unknown>>(method, Object(options), known, warn)
@@ -55,7 +50,6 @@ export function checkStorage(storage: Storage): void {
   checkMethods('storage', storage, ['writeSnapshot', 'dropUnfinished', 'readSnapshot'])
 }
 
-/** @internal */
 export function checkStateMachine(machine: StateMachine | DurableStateMachine): void {
   const name = 'stateMachine'
   checkMethods(name, machine, ['apply'])

@@ -5,8 +5,6 @@ import type { Waiting } from './requests.ts'
 /**
  * Resolves once a restarted node has applied its log up to the persisted commit index, or has
  * stopped, in which case the result is false. Needs no other member, and has no timeout.
- *
- * @internal
  */
 export async function awaitReplay(node: RaftNode, waiting: Waiting): Promise<boolean> {
   for (;;)

@@ -64,7 +64,6 @@ export async function runWhileLeader(
   }
 }
 
-/** @internal */
 export function leadsIn(node: RaftNode, term: Term): boolean {
   const status = node.status()
   return status.role === 'leader' && status.term === term

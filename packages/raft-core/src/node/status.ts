@@ -111,11 +111,7 @@ export function statusOf(
   }
 }
 
-/**
- * The last status of a stopped node would look healthy, and trigger no alert.
- *
- * @internal
- */
+/** The last status of a stopped node would look healthy, and trigger no alert. */
 export function stoppedStatus(last: NodeStatus): NodeStatus {
   return { ...last, role: 'follower', leader: null, peers: [], isStopped: true }
 }

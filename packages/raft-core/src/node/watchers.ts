@@ -11,11 +11,7 @@ interface Watcher {
 /** The status fields that trigger a notification when they change. */
 type Watched = Pick<NodeStatus, 'role' | 'term' | 'leader' | 'membership'>
 
-/**
- * Notifies watchers of status changes. A slow watcher receives only the latest status.
- *
- * @internal
- */
+/** Notifies watchers of status changes. A slow watcher receives only the latest status. */
 export class Watchers {
   readonly #watchers = new Set<Watcher>()
   #last: Watched

@@ -7,11 +7,7 @@ export function registerState(raft: object, state: RaftState): void {
   states.set(raft, state)
 }
 
-/**
- * Returns the internal state of a `Raft` instance.
- *
- * @internal
- */
+/** Returns the internal state of a `Raft` instance. */
 export function stateOf(raft: object): Readonly<RaftState> {
   return states.get(raft) as RaftState
 }

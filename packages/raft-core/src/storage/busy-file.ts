@@ -9,8 +9,6 @@ const TIMEOUT_MS = 10_000
 /**
  * Runs a rename or a deletion. Windows rejects both while another program, such as a virus scanner, has the
  * file open, so they are retried there for ten seconds. Rejects with the last error.
- *
- * @internal
  */
 export async function retryWhileBusy(change: () => Promise<void>): Promise<void> {
   for (let waitedMs = 0; ; waitedMs += RETRY_MS) {

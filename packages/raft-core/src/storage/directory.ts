@@ -9,11 +9,7 @@ const UNSUPPORTED: readonly unknown[] = ['EPERM', 'EISDIR', 'EINVAL', 'ENOTSUP']
 /** Errors that are safe to ignore, because this process cannot have written to such a directory. */
 const ACCESS_ERRORS: readonly unknown[] = ['EACCES', 'EPERM', 'EROFS', 'ERR_ACCESS_DENIED']
 
-/**
- * Fsyncs a directory, unless the platform does not support that.
- *
- * @internal
- */
+/** Fsyncs a directory, unless the platform does not support that. */
 export async function fsyncDirectory(fs: typeof Fs, path: string): Promise<void> {
   // Use a raw descriptor, because Yarn Plug'n'Play does not implement `FileHandle.sync()`.
   const descriptor = await toPromise<number>((done) => fs.open(path, 'r', done))
@@ -29,8 +25,6 @@ export async function fsyncDirectory(fs: typeof Fs, path: string): Promise<void>
 /**
  * Fsyncs a directory and all its ancestors, along both the given and the symlink-resolved path. A
  * previous process may have been killed before syncing any of them.
- *
- * @internal
  */
 export async function fsyncPath(
   fs: typeof Fs,
@@ -47,8 +41,6 @@ export async function fsyncPath(
 
 /**
  * Returns the total size of a directory's files. A file that is deleted concurrently counts as empty.
- *
- * @internal
  */
 export function directoryBytes(fs: typeof Fs, location: string): number {
   return fs

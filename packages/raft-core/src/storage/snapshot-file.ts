@@ -24,20 +24,12 @@ interface Input {
   corruption(position: number): Error
 }
 
-/**
- * Returns the size of the file for a snapshot of `bytes` bytes.
- *
- * @internal
- */
+/** Returns the size of the file for a snapshot of `bytes` bytes. */
 export function snapshotFileSize(bytes: number): number {
   return bytes + Math.ceil(bytes / CHUNK_BYTES) * CHECKSUM_BYTES
 }
 
-/**
- * Writes a snapshot file. It must not be used after an error.
- *
- * @internal
- */
+/** Writes a snapshot file. It must not be used after an error. */
 export class SnapshotFileWriter {
   readonly #output: Output
   /** The complete chunks that are not written yet, followed by the current one. */
@@ -106,11 +98,7 @@ export class SnapshotFileWriter {
   }
 }
 
-/**
- * Yields the data of a snapshot of `bytes` bytes. Verifies each chunk before it yields it.
- *
- * @internal
- */
+/** Yields the data of a snapshot of `bytes` bytes. Verifies each chunk before it yields it. */
 export async function* readSnapshotFile(
   input: Input,
   bytes: number,
@@ -133,11 +121,7 @@ export async function* readSnapshotFile(
   }
 }
 
-/**
- * Reads the checksum of all data from the complete file of a snapshot that is not empty.
- *
- * @internal
- */
+/** Reads the checksum of all data from the complete file of a snapshot that is not empty. */
 export async function readSnapshotChecksum(
   input: Pick<Input, 'read'>,
   bytes: number,

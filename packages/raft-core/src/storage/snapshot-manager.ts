@@ -10,11 +10,7 @@ interface Committed {
   readonly bytes: number
 }
 
-/**
- * A snapshot that is being written.
- *
- * @internal
- */
+/** A snapshot that is being written. */
 export interface SnapshotDraft<Snapshot> {
   add(chunk: Uint8Array): Promise<void>
   /** Makes the data durable. The previous snapshot is still the latest one. */
@@ -23,11 +19,7 @@ export interface SnapshotDraft<Snapshot> {
   discard(): Promise<void>
 }
 
-/**
- * Where a storage keeps its snapshots.
- *
- * @internal
- */
+/** Where a storage keeps its snapshots. */
 export interface SnapshotMedium<Snapshot> {
   create(options: { readonly isDisposable: boolean }): Promise<SnapshotDraft<Snapshot>>
   /** Makes a finished snapshot the latest one, atomically and durably. */
@@ -43,8 +35,6 @@ export interface SnapshotMedium<Snapshot> {
 /**
  * The rules for snapshots that the on-disk storages share: an interrupted write can resume, a snapshot
  * that does not fit is discarded, and a replaced snapshot is removed after its last reader.
- *
- * @internal
  */
 export class SnapshotManager<Snapshot extends Committed> {
   readonly #medium: SnapshotMedium<Snapshot>

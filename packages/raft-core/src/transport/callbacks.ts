@@ -4,11 +4,7 @@
  */
 import { catchRejection, guardCallback, warnOfFailure } from '../callbacks.ts'
 
-/**
- * Wraps `onHttp`, so that a failure closes the connection and emits a warning.
- *
- * @internal
- */
+/** Wraps `onHttp`, so that a failure closes the connection and emits a warning. */
 export function guardHttpHandler<Socket extends { destroy(): unknown }>(
   onHttp: (socket: Socket) => unknown,
 ): (socket: Socket) => void {
@@ -40,11 +36,7 @@ export function guardIdentityCheck<Certificate>(
   }
 }
 
-/**
- * Describes a TLS handshake error with `explain`. Falls back to the error's own message.
- *
- * @internal
- */
+/** Describes a TLS handshake error with `explain`. Falls back to the error's own message. */
 export function explainTlsError<Socket>(
   tls: { readonly explain?: (error: Error, caller: Socket) => string } | null,
   error: Error,

@@ -6,11 +6,7 @@ import type { ResolvedNetworkOptions } from './options.ts'
 import { placeToCall } from './places.ts'
 import { type PeerTls, verifiesCallerHost } from './tls-options.ts'
 
-/**
- * The remote end of an inbound connection.
- *
- * @internal
- */
+/** The remote end of an inbound connection. */
 export interface Caller {
   /** The node id that the caller claims. */
   readonly id: NodeId
@@ -22,11 +18,7 @@ export interface Caller {
   readonly checkHost: ((host: string) => Error | undefined) | null
 }
 
-/**
- * The handlers for the traffic of one inbound connection.
- *
- * @internal
- */
+/** The handlers for the traffic of one inbound connection. */
 export type CallerHandlers = Pick<TransportHandlers, 'onMessage' | 'onSnapshot'>
 
 interface Parts {

@@ -13,7 +13,6 @@ const NOTICE_SHARE = 0.1
 /** The wall clock can jump, so it is polled. */
 const CHECK_MS = 10_000
 
-/** @internal */
 export class CertificateExpiry {
   readonly #owner: string
   readonly #clock: Pick<Environment, 'timeOfDay' | 'every'>

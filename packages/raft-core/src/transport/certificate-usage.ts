@@ -8,7 +8,6 @@ import { findChain, parseCertificates } from './certificate-chain.ts'
 
 const USAGES = { serverAuth: '1.3.6.1.5.5.7.3.1', clientAuth: '1.3.6.1.5.5.7.3.2' } as const
 
-/** @internal */
 export type CertificateUsage = keyof typeof USAGES
 
 interface PemOptions {
@@ -19,8 +18,6 @@ interface PemOptions {
 /**
  * Returns the certificates and issuers that exclude `usage`. OpenSSL checks both. A certificate
  * without the extension, which Node calls `keyUsage`, is valid for all usages.
- *
- * @internal
  */
 export function findUnusableCertificates(
   { cert, ca }: PemOptions,

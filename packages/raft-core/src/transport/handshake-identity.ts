@@ -15,8 +15,6 @@ interface Identity {
 
 /**
  * Returns why a node rejects a caller, or null. `isSelf` is true if the call comes from the same transport.
- *
- * @internal
  */
 export function findCallerMismatch(
   caller: Identity & { readonly to: NodeId; readonly isSelf: boolean },
@@ -31,11 +29,7 @@ export function findCallerMismatch(
   return `duplicate node id: the peer claims to be ${id}${DUPLICATE}`
 }
 
-/**
- * Returns why a caller rejects the node that has responded, or null.
- *
- * @internal
- */
+/** Returns why a caller rejects the node that has responded, or null. */
 export function findPeerMismatch(peer: Identity, expected: Identity): string | null {
   if (peer.cluster !== expected.cluster)
     return `${WRONG_CLUSTER}the peer belongs to ${escape(peer.cluster)}, not to ${expected.cluster}`

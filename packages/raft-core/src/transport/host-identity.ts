@@ -19,8 +19,6 @@ export function checkHostIdentity(host: string, certificate: PeerCertificate): E
  * Adds the server name (SNI) for a connection to `place`, which `tls.connect` does not derive from
  * the host. An IP address is verified but not sent (RFC 6066, section 3), because Node 26 rejects it.
  * As in Node, an empty `servername` sends no name.
- *
- * @internal
  */
 export function withServerName<Tls extends object>(
   tls: Tls & {

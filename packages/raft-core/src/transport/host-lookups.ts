@@ -125,11 +125,7 @@ function unknownHost(): Host {
 
 let processLookups: HostLookups | undefined
 
-/**
- * Returns the IP addresses of a peer's host. All callers in the process share the lookups.
- *
- * @internal
- */
+/** Returns the IP addresses of a peer's host. All callers in the process share the lookups. */
 export function lookUpHost(name: string): Promise<readonly HostAddress[]> {
   processLookups ??= new HostLookups(resolveWithSystem, systemEnvironment())
   return processLookups.find(name)

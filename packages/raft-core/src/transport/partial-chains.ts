@@ -10,8 +10,6 @@ interface TlsServer {
  *
  * The workaround uses a private Node.js property. If that property is missing, the function does
  * nothing, and the server accepts only chains that end in a trusted root certificate.
- *
- * @internal
  */
 export function applyPartialChains(
   server: object,

@@ -36,11 +36,7 @@ import {
  */
 const CONNECTIONS_PER_PEER = 3
 
-/**
- * The low-level networking operations that a specific transport, such as TCP, must implement.
- *
- * @internal
- */
+/** The low-level networking operations that a specific transport, such as TCP, must implement. */
 export interface Wire<Tls extends object> {
   /** Creates the listeners for inbound connections. */
   createInbound(observers: InboundObservers): WireInbound<Tls>
@@ -55,11 +51,7 @@ export interface Wire<Tls extends object> {
   checkTls(tls: Tls): void
 }
 
-/**
- * The callbacks for a node's inbound connections.
- *
- * @internal
- */
+/** The callbacks for a node's inbound connections. */
 export interface InboundObservers {
   /** Returns the handlers for a caller's traffic, or an Error if its handshake must be rejected. */
   readonly admit: (caller: Caller) => CallerHandlers | Error
@@ -74,11 +66,7 @@ export interface InboundObservers {
   readonly offersBulk: () => boolean
 }
 
-/**
- * A node's listeners and inbound peer connections.
- *
- * @internal
- */
+/** A node's listeners and inbound peer connections. */
 export interface WireInbound<Tls extends object> {
   listen(): Promise<void>
   address(): string
@@ -92,11 +80,7 @@ export interface WireInbound<Tls extends object> {
   close(why: Error): Promise<void>
 }
 
-/**
- * The outbound connections that carry messages to one peer.
- *
- * @internal
- */
+/** The outbound connections that carry messages to one peer. */
 export interface WireLink {
   readonly reconnector: Reconnector
   /**
@@ -108,7 +92,6 @@ export interface WireLink {
   close(why: Error): void
 }
 
-/** @internal */
 export interface SnapshotTransfer {
   readonly message: InstallSnapshot
   /** The receiver's addresses, in the order to try them. */
@@ -122,8 +105,6 @@ export interface SnapshotTransfer {
 /**
  * Creates a transport on top of the networking operations in `wire`. The transport and `wire` must
  * share the same `options` object, because `renewTls` modifies that object.
- *
- * @internal
  */
 export function peerTransport<Tls extends PeerTls>(
   options: ResolvedNetworkOptions<Tls>,

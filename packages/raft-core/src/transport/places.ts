@@ -65,11 +65,7 @@ function checkPlace(place: Listening, warn: Warn | undefined): void {
   warnUnknownOptions('listen', place as Record<string, unknown>, LISTEN_OPTIONS, warn)
 }
 
-/**
- * Names the endpoint in an error from `listen`, and keeps its code, such as `EADDRINUSE`.
- *
- * @internal
- */
+/** Names the endpoint in an error from `listen`, and keeps its code, such as `EADDRINUSE`. */
 export function listenError(place: Place, cause: Error & { readonly code?: unknown }): Error {
   const error = new Error(`cannot listen on ${formatPlace(place)}: ${cause.message}`, { cause })
   return Object.assign(error, { code: cause.code })

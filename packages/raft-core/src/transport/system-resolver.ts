@@ -1,6 +1,5 @@
 import type { LookupAddress } from 'node:dns'
 
-/** @internal */
 export type HostAddress = LookupAddress
 
 /** Queries the system's resolver. Rejects with the code `ENOTFOUND` if the name does not exist. */

@@ -15,28 +15,18 @@ const NODE_OPTIONS = [
   'SNICallback', 'ticketKeys', 'timeout',
 ] as const
 
-/**
- * The tests of each caller check that these names are complete.
- *
- * @internal
- */
+/** The tests of each caller check that these names are complete. */
 export type NodeTlsOption = (typeof NODE_OPTIONS)[number]
 
 /**
  * Also copies inherited options. If an inherited `ca` were dropped, for example, Node would trust
  * the public authorities.
- *
- * @internal
  */
 export function copyTlsOptions<Tls extends object>(tls: Tls, own: readonly string[] = []): Tls {
   return copyOptions(tls as object, [...own, ...NODE_OPTIONS]) as Tls
 }
 
-/**
- * Warns about names that neither Node nor the caller knows. Node would ignore them silently.
- *
- * @internal
- */
+/** Warns about names that neither Node nor the caller knows. Node would ignore them silently. */
 export function warnUnknownTlsOptions(
   name: string,
   tls: object,

@@ -14,8 +14,6 @@ export class JsonError extends Error {
 /**
  * Limits on JSON complexity. Parse time depends more on the number of values than on the input
  * size.
- *
- * @internal
  */
 export interface JsonLimits {
   /** Maximum nesting depth of objects and arrays. */
@@ -37,11 +35,7 @@ const CLOSE_OBJECT = code('}')
 const OPEN_ARRAY = code('[')
 const CLOSE_ARRAY = code(']')
 
-/**
- * Throws if the input exceeds a limit. Does not validate JSON syntax.
- *
- * @internal
- */
+/** Throws if the input exceeds a limit. Does not validate JSON syntax. */
 export function checkJsonLimits(text: string, limits: JsonLimits): void {
   new JsonSplitter(limits).push(text)
 }

@@ -63,8 +63,6 @@ export function readMetadata({ headers }: HttpRequest, name: string): string | u
  * Builds call metadata with the address and certificate name of a web console user. The console
  * calls the server in-process, so without this metadata the request logs could not identify the
  * user.
- *
- * @internal
  */
 export function toConsoleMetadata(request: HttpRequest): Record<string, string> {
   const { peer, commonName = '' } = identifyCaller(request)

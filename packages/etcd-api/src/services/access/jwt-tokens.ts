@@ -35,11 +35,7 @@ export interface JwtTokensOptions {
   readonly environment: AuthEnvironment
 }
 
-/**
- * Validates JWT keys without starting a server. Throws if they are invalid.
- *
- * @internal
- */
+/** Validates JWT keys without starting a server. Throws if they are invalid. */
 export function checkJwtKeys(options: JwtOptions): void {
   parseKeys(options)
 }

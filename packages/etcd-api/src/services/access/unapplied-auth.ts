@@ -8,8 +8,6 @@ import type { EtcdNode } from '../options/node.ts'
  * Whether an unapplied log entry may enable authentication, or change users or roles while it is
  * enabled. After a crash, the last entries stay unapplied until a leader confirms them, although
  * clients may have been told that they took effect. Resolves with true if the log cannot be read.
- *
- * @internal
  */
 export async function hasUnappliedAuthChange(
   node: Pick<EtcdNode, 'status' | 'readLog'>,

@@ -33,11 +33,7 @@ export function checkRenewable(stateMachine: KvStateMachine): void {
       throw errors.leasesMoved
 }
 
-/**
- * Returns an operator warning if a migration into this cluster is unfinished, or null.
- *
- * @internal
- */
+/** Returns an operator warning if a migration into this cluster is unfinished, or null. */
 export function describeMigration(stateMachine: KvStateMachine): string | null {
   switch (migrationOf(stateMachine).phase) {
     case 'following':

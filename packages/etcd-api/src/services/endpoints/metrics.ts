@@ -11,11 +11,7 @@ export function metricsEndpoint(metrics: EtcdMetrics): Endpoint {
   })
 }
 
-/**
- * Renders the `/metrics` response body.
- *
- * @internal
- */
+/** Renders the `/metrics` response body. */
 export async function formatAllMetrics({ registry, addOthers }: EtcdMetrics): Promise<string> {
   const own = sortAllLabels(await registry.metrics())
   return addOthers === undefined ? own : await addOthers(own)

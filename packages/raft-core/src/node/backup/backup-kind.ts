@@ -22,18 +22,13 @@ const ADVICE: Readonly<Record<BackupKind, string>> = {
   earlier: SERVER,
 }
 
-/**
- * Identifies a backup by its first 32 bytes.
- *
- * @internal
- */
+/** Identifies a backup by its first 32 bytes. */
 export function findBackupKind(head: Uint8Array): BackupKind | undefined {
   return SIGNATURES.find(
     ({ at, magic }) => String.fromCharCode(...head.subarray(at, at + magic.length)) === magic,
   )?.kind
 }
 
-/** @internal */
 export function wrongBackupError(kind: BackupKind): RangeError {
   return new RangeError(`this is the backup of ${ADVICE[kind]}`)
 }

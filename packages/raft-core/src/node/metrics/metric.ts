@@ -16,11 +16,7 @@ export interface Metric {
 
 type MetricRow = readonly [name: string, help: string, value: number | boolean | Metric['samples']]
 
-/**
- * Creates a counter for each name that ends in `_total`, and a gauge for any other.
- *
- * @internal
- */
+/** Creates a counter for each name that ends in `_total`, and a gauge for any other. */
 export function metricsFrom(
   prefix: string,
   rows: readonly MetricRow[],

@@ -3,11 +3,7 @@ import { type Metric, metricsFrom } from './metric.ts'
 
 const ROLES = ['follower', 'pre-candidate', 'candidate', 'leader'] as const
 
-/**
- * Returns the gauges for a node's status. Their names and order do not depend on the status.
- *
- * @internal
- */
+/** Returns the gauges for a node's status. Their names and order do not depend on the status. */
 export function statusMetrics(status: NodeStatus): readonly Metric[] {
   const { lastIndex, membership, peers } = status
   const roles = ROLES.map((role) => ({ labels: { role }, value: Number(role === status.role) }))

@@ -92,8 +92,6 @@ export interface Import {
 
 /**
  * Starts a new cluster's log after a snapshot. The storage is marked as incomplete until the last write.
- *
- * @internal
  */
 export async function importSnapshot(
   storage: Storage,

@@ -38,8 +38,6 @@ export interface RecoveredData {
 /**
  * Appends and commits the first commands. This is safe only in the term of a recovery or restore,
  * in which no other node has entries.
- *
- * @internal
  */
 export async function commitFirstCommands(
   firstCommands: FirstCommands,

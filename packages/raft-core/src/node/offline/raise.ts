@@ -25,27 +25,17 @@ const STEP = 1_000_000_000
 /**
  * Returns the first term of a restored cluster: `last + bump` if `bump` is given, otherwise a
  * clock-derived value above `last`.
- *
- * @internal
  */
 export function raise(last: number, bump: number | undefined, environment: Environment): number {
   return raiseTo(counterAt(environment.timeOfDay?.() ?? 0), last, bump)
 }
 
-/**
- * Returns the clock-based counter at `timeMs`, in milliseconds since 1970.
- *
- * @internal
- */
+/** Returns the clock-based counter at `timeMs`, in milliseconds since 1970. */
 export function counterAt(timeMs: number): number {
   return Math.floor((timeMs - EPOCH_MS) * COUNTS_PER_MS)
 }
 
-/**
- * Like {@link raise}, for a caller that derives its own value, `byClock`, from the clock.
- *
- * @internal
- */
+/** Like {@link raise}, for a caller that derives its own value, `byClock`, from the clock. */
 export function raiseTo(byClock: number, last: number, bump: number | undefined): number {
   const raised = bump === undefined && byClock > last ? byClock : last + (bump ?? STEP)
   if (!Number.isSafeInteger(raised))
@@ -55,11 +45,7 @@ export function raiseTo(byClock: number, last: number, bump: number | undefined)
   return raised
 }
 
-/**
- * Validates options such as `bumpTerm`. Each value must be undefined or a non-negative integer.
- *
- * @internal
- */
+/** Validates options such as `bumpTerm`. Each value must be undefined or a non-negative integer. */
 export function checkBumps(bumps: Readonly<Record<string, number | undefined>>): void {
   for (const [name, bump = 0] of Object.entries(bumps)) checkInteger(name, bump)
 }

@@ -1,8 +1,4 @@
-/**
- * The limits that the nodes of one process share.
- *
- * @internal
- */
+/** The limits that the nodes of one process share. */
 export interface SharedBudgets {
   /** Commands that were proposed in this process, and are not applied yet. */
   readonly proposals: SharedBudget
@@ -14,8 +10,6 @@ export interface SharedBudgets {
  * Limits the bytes that many nodes hold together. At the limit, only the nodes that hold more than an
  * equal share must wait, so that flooding groups cannot exclude the others. The total never exceeds
  * twice the limit, or the limit and one item if that is more.
- *
- * @internal
  */
 export class SharedBudget {
   readonly #maxBytes: number

@@ -14,7 +14,6 @@ import { indexOf, type Inspection, type StateAdapter } from './state-snapshots.t
 import { syncedAdapter } from './synced-state.ts'
 import { isSynced } from './sync-point.ts'
 
-/** @internal */
 export interface InspectedState<Result> {
   /** The state machine in a form that can be inspected again. */
   readonly machine: StateMachine<Result> | DurableStateMachine<Result>
@@ -27,8 +26,6 @@ export interface InspectedState<Result> {
 /**
  * Inspects a state machine without changing it or the storage. Rejects with `WRONG_STORAGE` if the
  * state does not belong to the storage, and with `STATE_MISSING` if it lacks compacted entries.
- *
- * @internal
  */
 export const inspectState: <Result>(
   machine: StateMachine<Result> | DurableStateMachine<Result>,

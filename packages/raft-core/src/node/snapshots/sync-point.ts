@@ -58,8 +58,6 @@ export function encodeSyncPoint(node: NodeId, meta: DurableSnapshotMeta & Synced
  * snapshot in the storage must be restored, which replaces whatever a crash has left of the state.
  * Throws `WRONG_STORAGE` if the state does not belong to the storage, and `STATE_MISSING` if its data
  * is older than its sync point.
- *
- * @internal
  */
 export function loadSyncPoint(
   stored: Stored,

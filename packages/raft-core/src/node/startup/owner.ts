@@ -9,8 +9,6 @@ import { storedMemberships } from './initial-membership.ts'
  * A sentinel commit index that marks the target of a copy or a restore as incomplete. The commit
  * index is used because every storage implementation persists it. Older releases also reject this
  * value, because it is beyond the end of the log.
- *
- * @internal
  */
 export const INCOMPLETE_COPY: LogIndex = Number.MAX_SAFE_INTEGER
 
@@ -42,8 +40,6 @@ export function checkOwner(stored: Stored, id: NodeId): void {
 /**
  * Throws `WRONG_STORAGE` if a durable state machine's snapshot cannot have come from this log or its
  * cluster. The node would otherwise serve that state, and discard a log that does not match it.
- *
- * @internal
  */
 export function checkStateOwner(stored: Stored, state: DurableSnapshotMeta | null): void {
   if (state === null || state.position.index === 0) return
@@ -67,8 +63,6 @@ export function checkStateOwner(stored: Stored, state: DurableSnapshotMeta | nul
 /**
  * Returns a warning if the storage or a durable state machine lacks a field that `checkOwner` or
  * `checkStateOwner` needs, or null. Adapters for earlier releases lack them, and must still start.
- *
- * @internal
  */
 export function findMissingSafeguard(
   { owner }: Stored,
@@ -105,8 +99,6 @@ function isForeignState(stored: Stored, state: DurableSnapshotMeta): boolean {
 /**
  * Returns true if the memberships have a node in common, or if either is empty. Ids are never
  * reused, and a membership also lists the removed nodes.
- *
- * @internal
  */
 export function mayBeSameCluster(a: Membership, b: Membership): boolean {
   const ids = new Set([...a.peers, ...a.removed].map(({ id }) => id))

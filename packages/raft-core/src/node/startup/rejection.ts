@@ -22,14 +22,9 @@ const HAS_LOST_LOG = 2 ** 51
  */
 const ALTERNATE = 2 ** 50
 
-/** @internal */
 export type RejectionCause = 'copy' | 'lost-log'
 
-/**
- * The next step after each kind of rejection, in the terms of one product.
- *
- * @internal
- */
+/** The next step after each kind of rejection, in the terms of one product. */
 export interface RejectionAdvice extends Readonly<Record<RejectionCause, string>> {
   /** The condition under which the rejection of a copy may be cleared. */
   readonly copyException: string
@@ -37,7 +32,6 @@ export interface RejectionAdvice extends Readonly<Record<RejectionCause, string>
   readonly override: (token: string) => string
 }
 
-/** @internal */
 export const NODE_ADVICE: RejectionAdvice = {
   copy: 'Leave that member as it is. For a separate system, restore a backup',
   copyException: 'If it is not a copy, or now has its own cluster name',
@@ -61,11 +55,7 @@ interface Options {
   readonly trustsEmptyStorage?: boolean | undefined
 }
 
-/**
- * Checks, stores and clears the rejection of one storage.
- *
- * @internal
- */
+/** Checks, stores and clears the rejection of one storage. */
 export class RejectionRecord {
   readonly #id: NodeId
   readonly #storage: Pick<Storage, 'append'>
@@ -169,11 +159,7 @@ function isEmpty({ commitIndex }: HardState): boolean {
   return commitIndex % ALTERNATE < CLUSTER_ID_INDEX
 }
 
-/**
- * Returns the cause of the stored rejection, or null if there is none.
- *
- * @internal
- */
+/** Returns the cause of the stored rejection, or null if there is none. */
 export function findRejection({ hardState, lastIndex }: Stored): RejectionCause | null {
   const { commitIndex } = hardState
   if (commitIndex < REJECTED || commitIndex <= lastIndex || commitIndex === INCOMPLETE_COPY)
@@ -181,11 +167,7 @@ export function findRejection({ hardState, lastIndex }: Stored): RejectionCause 
   return commitIndex >= REJECTED + HAS_LOST_LOG ? 'lost-log' : 'copy'
 }
 
-/**
- * Returns the state with its real commit index.
- *
- * @internal
- */
+/** Returns the state with its real commit index. */
 export function withoutRejection(stored: Stored): Stored {
   if (findRejection(stored) === null) return stored
   const commitIndex = stored.hardState.commitIndex % ALTERNATE
@@ -195,8 +177,6 @@ export function withoutRejection(stored: Stored): Stored {
 /**
  * Returns the cause if the error reports a rejection. The message of such an error already says
  * what to do next.
- *
- * @internal
  */
 export function rejectionOf(error: unknown): RejectionCause | undefined {
   const reason = (error as Pick<RaftError, 'reason'> | null)?.reason

@@ -15,11 +15,7 @@ export interface NodeWarnings {
   readonly report: SafeWarn
 }
 
-/**
- * Routes a node's warnings to the callback in its options, which may not be validated yet.
- *
- * @internal
- */
+/** Routes a node's warnings to the callback in its options, which may not be validated yet. */
 export function nodeWarnings(options: {
   readonly transport?: Transport
   readonly onWarning?: OnWarning | undefined
