@@ -2,7 +2,6 @@ import { library } from '@coracle/tooling-tsup'
 
 export default library({
   index: 'src/index.ts',
-  internal: 'src/internal.ts',
   protocol: 'src/protocol/index.ts',
   codec: 'src/codec/index.ts',
   checks: 'src/checks.ts',
@@ -10,4 +9,6 @@ export default library({
   transport: 'src/transport/index.ts',
   groups: 'src/group-host/index.ts',
   conformance: 'src/conformance/index.ts',
+  internal: 'src/internal.ts',
+  'internal-transport': 'src/transport/internal.ts',
 })

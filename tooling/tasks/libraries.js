@@ -1,8 +1,10 @@
 /** Lists published packages. Paths are relative to the workspace `root`. */
 import { readPackage, workspacePackages } from '@coracle/tooling-vitest/workspace'
 
-/** The entry point that is only for other Coracle packages. */
-export const INTERNAL = './internal'
+/** Whether the entry point at `path` is only for other Coracle packages. */
+export function isInternalEntry(path) {
+  return path.startsWith('./internal')
+}
 
 /** Returns the directory and manifest of each public library. */
 export function libraries(root = '.') {
@@ -17,7 +19,7 @@ export function publicPackages(root = '.') {
   return new Map(packages.map((each) => [each.manifest.name, each]))
 }
 
-/** Returns a library's `exports` entries, except for the internal one. */
+/** Returns a library's `exports` entries, except for the internal ones. */
 export function publicExports(manifest) {
-  return Object.entries(manifest.exports).filter(([path]) => path !== INTERNAL)
+  return Object.entries(manifest.exports).filter(([path]) => !isInternalEntry(path))
 }

@@ -7,7 +7,7 @@ import { join } from 'node:path'
 import ts from 'typescript'
 import { createReader, targetOf } from './exports.js'
 import { listFiles } from './files.js'
-import { INTERNAL, libraries } from './libraries.js'
+import { isInternalEntry, libraries } from './libraries.js'
 import { findInlineCode } from './markdown.js'
 
 const PAGE = /^(README\.md|(packages\/(?!test-)|apps\/)[^/]+\/README\.md|apps\/docs\/.*\.md)$/
@@ -55,7 +55,7 @@ function readLibraries(root) {
     Object.entries(manifest.exports).map(([path, conditions]) => ({
       specifier: manifest.name + path.slice(1),
       file: join(root, folder, conditions['@coracle/source']),
-      isInternal: path === INTERNAL,
+      isInternal: isInternalEntry(path),
     })),
   )
   const { checker, exportsOf } = createReader(entries.map(({ file }) => file))

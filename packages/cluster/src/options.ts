@@ -15,7 +15,8 @@ import {
   checkString,
   omitUndefined,
 } from '@coracle/raft-core/checks'
-import { describeUnknownOption, guardLog, resolveNumbers } from '@coracle/raft-core/internal'
+import { describeUnknownOption, guardLog } from '@coracle/raft-core/internal'
+import { resolveNumbers } from '@coracle/raft-core/internal/transport'
 import { consoleLog, type Log } from '@coracle/raft-core/log'
 import type { DiskSpace } from '@coracle/storage-file/internal'
 import type { SocketOptions } from './network/sockets.ts'

@@ -4,12 +4,8 @@ import type { Socket } from 'node:net'
 import type { TlsOptions, TLSSocket } from 'node:tls'
 import { types } from 'node:util'
 import { warnUnknownOptions } from '@coracle/raft-core/checks'
-import {
-  capDelay,
-  copyOptions,
-  copyTlsOptions,
-  warnUnknownTlsOptions,
-} from '@coracle/raft-core/internal'
+import { capDelay, copyOptions } from '@coracle/raft-core/internal'
+import { copyTlsOptions, warnUnknownTlsOptions } from '@coracle/raft-core/internal/transport'
 import { checkFunction, checkStatus } from './grpc/arguments.ts'
 import type { Handler } from './grpc/call.ts'
 import type { Status } from './grpc/status.ts'

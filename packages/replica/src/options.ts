@@ -9,7 +9,8 @@ import {
   systemEnvironment,
 } from '@coracle/raft-core'
 import { checkFunction, omitUndefined } from '@coracle/raft-core/checks'
-import { guardLog, resolveNumbers } from '@coracle/raft-core/internal'
+import { guardLog } from '@coracle/raft-core/internal'
+import { resolveNumbers } from '@coracle/raft-core/internal/transport'
 import type { Stamp } from './state/entries.ts'
 
 export interface ReplicaLimits {

@@ -8,7 +8,7 @@ import {
   handshakeError,
   type InboundObservers,
   listenError,
-} from '@coracle/raft-core/internal'
+} from '@coracle/raft-core/internal/transport'
 import {
   type handleBidiStreamingCall,
   Server,

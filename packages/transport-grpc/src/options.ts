@@ -1,5 +1,5 @@
 import { checkObject, checkOptional, warnUnknownOptions } from '@coracle/raft-core/checks'
-import { guardHttpHandler, NETWORK_OPTIONS } from '@coracle/raft-core/internal'
+import { guardHttpHandler, NETWORK_OPTIONS } from '@coracle/raft-core/internal/transport'
 import {
   type NetworkTransportOptions,
   type ResolvedNetworkOptions,

@@ -3,7 +3,8 @@
  * and the connection's purpose.
  */
 import type { NodeId } from '@coracle/raft-core'
-import { findCallerMismatch, findPeerMismatch, Reader, Writer } from '@coracle/raft-core/internal'
+import { Reader, Writer } from '@coracle/raft-core/internal'
+import { findCallerMismatch, findPeerMismatch } from '@coracle/raft-core/internal/transport'
 import { FRAME_HEADER_BYTES, ProtocolError, encodeFrame } from './frame.ts'
 
 /**

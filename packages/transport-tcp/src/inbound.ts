@@ -1,7 +1,11 @@
 /** Manages inbound peer connections and dispatches their messages. */
 import type { NodeId } from '@coracle/raft-core'
 import { decodeMessage } from '@coracle/raft-core/codec'
-import type { CallerHandlers, InboundObservers, WireInbound } from '@coracle/raft-core/internal'
+import type {
+  CallerHandlers,
+  InboundObservers,
+  WireInbound,
+} from '@coracle/raft-core/internal/transport'
 import type { Connection } from './connection.ts'
 import { ProtocolError } from './frame.ts'
 import type { Hello, Purpose } from './handshake.ts'

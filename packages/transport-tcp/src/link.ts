@@ -7,7 +7,8 @@
  * that only its heartbeats are getting through.
  */
 import type { Message, NodeId } from '@coracle/raft-core'
-import { encodeMessageParts, isBulkMessage } from '@coracle/raft-core/internal'
+import { encodeMessageParts } from '@coracle/raft-core/internal'
+import { isBulkMessage } from '@coracle/raft-core/internal/transport'
 import { type PeerReports, Reconnector } from '@coracle/raft-core/transport'
 import { type Connection, HangUp } from './connection.ts'
 import { dial } from './dial.ts'

@@ -1,5 +1,9 @@
 import { checkObject, checkOptional, warnUnknownOptions } from '@coracle/raft-core/checks'
-import { guardHttpHandler, NETWORK_OPTIONS, resolveNumbers } from '@coracle/raft-core/internal'
+import {
+  guardHttpHandler,
+  NETWORK_OPTIONS,
+  resolveNumbers,
+} from '@coracle/raft-core/internal/transport'
 import {
   type NetworkTransportOptions,
   type ResolvedNetworkOptions,

@@ -1,4 +1,4 @@
-import type { PeerTlsOption } from '@coracle/raft-core/internal'
+import type { PeerTlsOption } from '@coracle/raft-core/internal/transport'
 import { refusals } from '@coracle/test-transport'
 import { until } from '@coracle/tooling-test-support'
 import { expect, expectTypeOf, test } from 'vitest'

@@ -1,9 +1,6 @@
 import { RaftError } from '@coracle/raft-core'
-import {
-  describeFailedLookup,
-  type RejectionRecord,
-  withoutRejection,
-} from '@coracle/raft-core/internal'
+import { type RejectionRecord, withoutRejection } from '@coracle/raft-core/internal'
+import { describeFailedLookup } from '@coracle/raft-core/internal/transport'
 import type { Network } from '../network/network.ts'
 import {
   hasData,
