@@ -1,4 +1,4 @@
-# A project of its own: `pnpm mutate` and `pnpm sim:unreached` install it when they first run.
+# A project of its own: `pnpm mutate` and tasks/unreached.js install it when they first run.
 pmOnFail: ignore
 nodeVersion: 20.19.0
 engineStrict: true

@@ -1,4 +1,4 @@
-/** `pnpm smoke` runs the README's cluster, its library example and the demos, on any platform. */
+/** Runs the README's cluster, its library example and the demos, on any platform. */
 import { match } from 'node:assert/strict'
 import { execSync, spawn } from 'node:child_process'
 import { once } from 'node:events'

@@ -1,5 +1,5 @@
 /** Runs the built simulations with V8's coverage, and lists the code that they never reach. */
-import { execFileSync } from 'node:child_process'
+import { execFileSync, execSync } from 'node:child_process'
 import { readdirSync, readFileSync } from 'node:fs'
 import { dirname, join, relative, resolve, sep } from 'node:path'
 import { fileURLToPath } from 'node:url'
@@ -17,7 +17,7 @@ import {
 
 const USAGE = `Lists the branches and functions of the core packages that no simulation reaches.
 
-  pnpm sim:unreached [MACHINE...]   default: all machines of pnpm sim
+  node tooling/tasks/unreached.js [MACHINE...]   default: all machines of pnpm sim
 
   --seeds N    seeds per machine (default: 20)
   --from N     first seed (default: 1)
@@ -47,6 +47,7 @@ const options = readOptions(
     machines,
   }),
 )
+execSync('pnpm --dir tooling/analysis install --silent', { cwd: ROOT, stdio: 'inherit' })
 if (!options.isBuilt && !build(['apps/sim', ...CORE])) fail('the build failed')
 
 const directory = temporaryDirectory('coracle-unreached-')

@@ -10,7 +10,7 @@ import { gunzipSync, gzipSync } from 'node:zlib'
 
 /**
  * The release version for which compatibility fixtures are being recorded. Set only by the
- * `pnpm promise` script.
+ * `promise.js` script.
  */
 export const PROMISED_VERSION: string | undefined = process.env['CORACLE_PROMISE']
 
@@ -45,13 +45,13 @@ export class ReleasedData {
     const names = existsSync(this.#folder) ? readdirSync(this.#folder) : []
     const archives = names.filter((name) => name.endsWith(EXTENSION))
     if (archives.length === 0 && PROMISED_VERSION === undefined)
-      throw new Error(`${this.#folder} has no archive: run pnpm promise`)
+      throw new Error(`${this.#folder} has no archive: run node tooling/tasks/promise.js`)
     return archives.map((name) => name.slice(0, -EXTENSION.length))
   }
 
   /**
    * Saves `directory` as the fixture for the current release. `inventory` holds the values that
-   * tests should read back from it. Does nothing unless run by the `pnpm promise` script.
+   * tests should read back from it. Does nothing unless run by the `promise.js` script.
    */
   async maybeRecord(directory: string, inventory: unknown): Promise<void> {
     if (PROMISED_VERSION === undefined) return

@@ -17,7 +17,7 @@ export class ReleasedNames {
   }
 
   /**
-   * Appends any new names to the file. Does nothing unless run by the `pnpm promise` release
+   * Appends any new names to the file. Does nothing unless run by the `promise.js` release
    * script.
    */
   maybeRecord(present: readonly string[]): void {
@@ -33,7 +33,8 @@ export class ReleasedNames {
    */
   findLost(present: readonly string[]): string[] {
     const known = this.list()
-    if (known.length === 0) throw new Error(`${this.#file.pathname} has no name: run pnpm promise`)
+    if (known.length === 0)
+      throw new Error(`${this.#file.pathname} has no name: run node tooling/tasks/promise.js`)
     return known.filter((name) => !present.includes(name))
   }
 }

@@ -35,7 +35,7 @@ export function format<Sample, Output>(definition: Format<Sample, Output>): Form
 
 /**
  * Defines tests for each fixture in the directory `released/formats` next to the test file. Under
- * `pnpm promise`, records the fixture of the new release instead.
+ * `promise.js`, records the fixture of the new release instead.
  */
 export function testReleasedFormats(testUrl: string, formats: Formats): void {
   const directory = new URL('released/formats/', testUrl)
@@ -43,7 +43,8 @@ export function testReleasedFormats(testUrl: string, formats: Formats): void {
   if (version !== undefined) return record(directory, version, formats)
 
   const files = readdirSync(directory).filter((name) => name.endsWith(EXTENSION))
-  if (files.length === 0) throw new Error(`${directory.pathname} has no fixture: run pnpm promise`)
+  if (files.length === 0)
+    throw new Error(`${directory.pathname} has no fixture: run node tooling/tasks/promise.js`)
   const outputOf = cachingWriter()
   for (const [name, { sample, write, read }] of Object.entries(formats)) {
     if (read === undefined) continue

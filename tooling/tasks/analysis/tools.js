@@ -1,4 +1,4 @@
-/** Shared by `pnpm mutate`, `pnpm sim:unreached` and `pnpm test:affected`. */
+/** Shared by `pnpm mutate`, unreached.js and `pnpm test:affected`. */
 import { spawn } from 'node:child_process'
 import { once } from 'node:events'
 import { mkdtempSync, realpathSync, rmSync } from 'node:fs'

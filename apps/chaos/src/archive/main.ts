@@ -12,7 +12,7 @@ agent crashes and pauses, and bucket outages. Restores to random revisions must 
 A second phase deletes or truncates backup files, delays uploads, or adds a second cluster. After
 the detection interval, a backup reported as "up to date" must match the cluster.
 
-  pnpm chaos:backup
+  pnpm chaos backup
 
   --seconds N    duration of load and fault injection per product (default: 120)
   --restores N   number of restores per product (default: 100)

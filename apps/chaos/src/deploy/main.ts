@@ -1,6 +1,6 @@
 /**
  * Runs random deployment scenarios on a replicated service:
- * `pnpm chaos:deploy --runs 30 --seed 1 --port 21000 [--worker-thread]`.
+ * `pnpm chaos deploy --runs 30 --seed 1 --port 21000 [--worker-thread]`.
  */
 import { fileURLToPath } from 'node:url'
 import { parseArgs } from 'node:util'

@@ -10,7 +10,7 @@ const USAGE = `Migrates a three-member etcd cluster to Coracle at 100 writes per
 and a held lock. Kills \`coracle migrate\` once. Checks keys, revisions, leases, mutual exclusion,
 and write downtime during \`switch\` and --finish.
 
-  pnpm chaos:move --kube-apiserver FILE --wait 120 --runs 10
+  pnpm chaos move --kube-apiserver FILE --wait 120 --runs 10
 
   --etcd FILE             etcd executable (default: etcd on the PATH)
   --kube-apiserver FILE   write through this kube-apiserver (default: plain etcd clients)

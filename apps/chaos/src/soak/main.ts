@@ -16,7 +16,7 @@ live queries and jobs during elections, backups and certificate renewals. Heap o
 descriptors and disk usage must not grow. The core packages are also checked for native memory, CPU time per
 write and the time to restart. Requires Linux.
 
-  pnpm chaos:soak
+  pnpm chaos soak
 
   --cycles N       cycles per resource and product (default: 100000)
   --minutes N      target duration; 0 runs at full speed (default: 120)

@@ -1,6 +1,6 @@
 /**
- * `pnpm bench:console [statistics] [start] [page]` runs the benchmarks quoted in the console
- * documentation.
+ * `pnpm --dir apps/kv-server bench:console [statistics] [start] [page]` runs the benchmarks quoted
+ * in the console documentation.
  */
 import { type EtcdClient, etcdClient } from '@coracle/etcd-client'
 import { concurrently } from '@coracle/tooling-test-support'

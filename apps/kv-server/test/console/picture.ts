@@ -1,6 +1,7 @@
 /**
- * `pnpm picture` takes console screenshots using real servers with sample data and load. Pass
- * `tables` to skip the cluster screenshot. Compress the results with `pngquant --nofs`.
+ * `pnpm --dir apps/kv-server picture` takes console screenshots using real servers with sample data
+ * and load. Pass `tables` to skip the cluster screenshot. Compress the results with `pngquant
+ * --nofs`.
  */
 import { mkdtemp, rm } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
