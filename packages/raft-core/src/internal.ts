@@ -5,13 +5,13 @@
  */
 
 // Timers and cancellation
-export { bindContext } from './async-context.ts'
-export { capDelay, runAfter } from './environment.ts'
-export { AbortScope, nextTurn, onAbort, sleep, unlessAborted } from './waiting.ts'
+export { bindContext } from './platform/async-context.ts'
+export { capDelay, runAfter } from './platform/environment.ts'
+export { AbortScope, nextTurn, onAbort, sleep, unlessAborted } from './platform/waiting.ts'
 
 // Running or imitating a node
 export type { UnloadContext } from './contracts/group-context.ts'
-export { ApplyMonitor, noteRestored } from './contracts/state-machine-mistakes.ts'
+export { ApplyMonitor, noteRestored } from './state-machine/state-machine-mistakes.ts'
 export { assert } from './errors.ts'
 export { checkResults, withEntries } from './node/applier.ts'
 export { checkStateMachine, checkWaiting, warnUnknownCallOptions } from './node/arguments.ts'
@@ -21,7 +21,7 @@ export { leadsIn } from './node/run-while-leader.ts'
 export { stoppedStatus } from './node/status.ts'
 export { nodeWarnings } from './node/warnings/node-warnings.ts'
 export { Watchers } from './node/watchers.ts'
-export { recognizeCopies } from './package-instances.ts'
+export { recognizeCopies } from './platform/package-instances.ts'
 
 // Metrics
 export { metricsFrom } from './node/metrics/metric.ts'
@@ -54,14 +54,14 @@ export {
   lostDataError,
   missingSnapshotError,
   newerFormatError,
-} from './contracts/data-directory.ts'
+} from './storage/data-directory.ts'
 export {
   checkSpaceForCompaction,
   checkSpaceForSnapshot,
   isDiskFull,
   isDiskLow,
-} from './contracts/disk-space.ts'
-export { hasErrorCode } from './contracts/error-codes.ts'
+} from './storage/disk-space.ts'
+export { hasErrorCode } from './storage/error-codes.ts'
 export type { GroupCatalog } from './contracts/group-catalog.ts'
 export { checkGroupName } from './shared-transport/packets.ts'
 export { abstractSocketPath } from './storage/abstract-socket.ts'
@@ -80,10 +80,15 @@ export {
 } from './storage/snapshot-manager.ts'
 
 // Options, callbacks and warnings
-export { catchRejection, guardCallback, warnOfFailure, warnThrough } from './callbacks.ts'
-export { copyOptions } from './copy-options.ts'
-export { guardLog } from './guard-log.ts'
-export { describeUnknownOption, emitWarning, type SafeWarn, type Warn } from './warnings.ts'
+export { catchRejection, guardCallback, warnOfFailure, warnThrough } from './warnings/callbacks.ts'
+export { copyOptions } from './arguments/copy-options.ts'
+export { guardLog } from './logging/guard-log.ts'
+export {
+  describeUnknownOption,
+  emitWarning,
+  type SafeWarn,
+  type Warn,
+} from './warnings/warnings.ts'
 
 // Binary formats
 export { Reader, Writer } from './codec/bytes.ts'

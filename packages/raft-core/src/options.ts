@@ -1,6 +1,6 @@
 /** Defines and validates the node options. */
-import { checkObject, omitUndefined } from './checks.ts'
-import { describeUnknownOption } from './warnings.ts'
+import { checkObject, omitUndefined } from './arguments/checks.ts'
+import { describeUnknownOption } from './warnings/warnings.ts'
 
 /**
  * Protocol options. They should be the same on all nodes, but a mismatch does not affect safety.

@@ -2,13 +2,13 @@
  * Wrappers for the layers. Each forwards every member that is not overridden. If a contract gains a
  * member, this file stops compiling until its list includes that member.
  */
-import { checkObject, warnUnknownOptions } from './checks.ts'
-import { beginSnapshot } from './contracts/begin-snapshot.ts'
+import { checkObject, warnUnknownOptions } from './arguments/checks.ts'
 import type { Closable } from './contracts/closable.ts'
 import { type DurableStateMachine, isDurable } from './contracts/durable-state-machine.ts'
 import type { StateMachine } from './contracts/state-machine.ts'
 import type { Storage } from './contracts/storage.ts'
 import type { Transport, TransportHandlers } from './contracts/transport.ts'
+import { beginSnapshot } from './state-machine/begin-snapshot.ts'
 import type { NetworkTransport } from './transport/network-transport.ts'
 
 /** Lists every member of a contract, including the optional members. */

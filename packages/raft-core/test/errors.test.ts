@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest'
-import { lostDataError } from '../src/contracts/data-directory.ts'
 import type * as Errors from '../src/errors.ts'
 import { InvariantError, RaftError, StorageError } from '../src/index.ts'
+import { lostDataError } from '../src/storage/data-directory.ts'
 
 /** The query string makes the module loader create a second copy of the module. */
 const COPY: string = '../src/errors.ts?copy'

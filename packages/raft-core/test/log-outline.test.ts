@@ -1,6 +1,6 @@
 import { describe, expect, test } from 'vitest'
-import { LogOutline } from '../src/contracts/log-outline.ts'
 import type { AppendBatch } from '../src/contracts/storage.ts'
+import { LogOutline } from '../src/storage/log-outline.ts'
 import { type Entry, ORIGIN, type Position } from '../src/types.ts'
 
 function entry(index: number, term: number, type: Entry['type'] = 'command'): Entry {

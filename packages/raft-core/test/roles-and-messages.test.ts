@@ -1,7 +1,7 @@
 import { describe, expect, test } from 'vitest'
+import type { Role } from '../src/logging/trace.ts'
 import type { Message } from '../src/messages.ts'
 import type { ProtocolMessage } from '../src/protocol/raft.ts'
-import type { Role } from '../src/trace.ts'
 import type { Term } from '../src/types.ts'
 import {
   accepted,

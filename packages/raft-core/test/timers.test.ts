@@ -1,6 +1,6 @@
 import { afterEach, beforeEach, expect, test, vi } from 'vitest'
-import { runAfter } from '../src/environment.ts'
 import { systemEnvironment } from '../src/index.ts'
+import { runAfter } from '../src/platform/environment.ts'
 
 const YEAR_MS = 365 * 86_400_000
 

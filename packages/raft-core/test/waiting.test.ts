@@ -1,6 +1,6 @@
 import { describe, expect, test } from 'vitest'
-import { systemEnvironment } from '../src/environment.ts'
-import { AbortScope, sleep, unlessAborted } from '../src/waiting.ts'
+import { systemEnvironment } from '../src/platform/environment.ts'
+import { AbortScope, sleep, unlessAborted } from '../src/platform/waiting.ts'
 
 test('sleep resolves with true when due and false on abort, and cancels its timer', async () => {
   const timers = new Set<() => void>()

@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest'
 import { START_OPTIONS } from '../src/node/node.ts'
-import { describeUnknownOption, warnUnknownOptions } from '../src/warnings.ts'
+import { describeUnknownOption, warnUnknownOptions } from '../src/warnings/warnings.ts'
 import { voters } from './support/messages.ts'
 import { World } from './support/world.ts'
 

@@ -9,7 +9,7 @@ const find = (text: string, pattern: RegExp): string[] =>
 
 test('the manual has a cause and a next step for exactly the warning codes that exist', () => {
   const sources = [
-    'packages/raft-core/src/warning-codes.ts',
+    'packages/raft-core/src/warnings/warning-codes.ts',
     'packages/etcd-client/src/warnings.ts',
   ]
   const declared = new Set(sources.flatMap((path) => find(read(path), /'([A-Z_]+)'/g)))

@@ -2,8 +2,8 @@
  * Little-endian, bounds-checked readers and writers used by all binary formats. They work in
  * Node.js and browsers.
  */
-import { checkBytes, checkString } from '../checks.ts'
-import { recognizeCopies } from '../package-instances.ts'
+import { checkBytes, checkString } from '../arguments/checks.ts'
+import { recognizeCopies } from '../platform/package-instances.ts'
 
 /**
  * Thrown when decoder input is truncated, corrupted or has an unknown version. Decoders throw no

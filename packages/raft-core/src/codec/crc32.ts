@@ -1,5 +1,5 @@
-import { builtinModule } from '../builtin.ts'
-import { checkBytes } from '../checks.ts'
+import { checkBytes } from '../arguments/checks.ts'
+import { builtinModule } from '../platform/builtin.ts'
 
 const REVERSED_POLYNOMIAL = 0xed_b8_83_20
 

@@ -1,8 +1,8 @@
-import { beginSnapshot } from '../contracts/begin-snapshot.ts'
 import type { DurableStateMachine } from '../contracts/durable-state-machine.ts'
-import { isThenable, RETURNS_PROMISES } from '../contracts/state-machine-mistakes.ts'
 import type { Command, StateMachine } from '../contracts/state-machine.ts'
 import { UnknownCommandError } from '../errors.ts'
+import { beginSnapshot } from '../state-machine/begin-snapshot.ts'
+import { isThenable, RETURNS_PROMISES } from '../state-machine/state-machine-mistakes.ts'
 import type { Position } from '../types.ts'
 import { check, checkEqual, collect, embedded, seededBytes, type TestFunction } from './check.ts'
 

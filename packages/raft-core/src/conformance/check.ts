@@ -3,8 +3,8 @@
  * They throw plain Errors containing the expected and actual values.
  */
 
-import { checkBytes } from '../checks.ts'
-import { joined as concatenated } from '../joined.ts'
+import { checkBytes } from '../arguments/checks.ts'
+import { joined as concatenated } from '../codec/joined.ts'
 import { firstDifference } from './difference.ts'
 
 /** Registers a test. Compatible with `test` from Vitest, `node:test` and similar runners. */

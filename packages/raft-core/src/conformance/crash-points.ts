@@ -1,4 +1,4 @@
-import { systemEnvironment } from '../environment.ts'
+import { systemEnvironment } from '../platform/environment.ts'
 import { abandon } from './disk-bench.ts'
 
 /**

@@ -1,8 +1,8 @@
 /** In-memory fakes for the node components that are not under test. */
-import { LogOutline } from '../contracts/log-outline.ts'
 import type { StateMachine } from '../contracts/state-machine.ts'
 import type { Storage } from '../contracts/storage.ts'
 import type { Transport, TransportHandlers } from '../contracts/transport.ts'
+import { LogOutline } from '../storage/log-outline.ts'
 import type { NodeId } from '../types.ts'
 import { stream } from './applying.ts'
 import { check, collect, joined } from './check.ts'

@@ -1,4 +1,4 @@
-import { runAfter, systemEnvironment } from '../environment.ts'
+import { runAfter, systemEnvironment } from '../platform/environment.ts'
 
 /** A correct state machine may make its next call wait for the continuations, for example in a queue. */
 const MAX_HOLD_MS = 200

@@ -1,6 +1,6 @@
 /** Test nodes that use a network transport and record its trace events. */
 import type { TransportHandlers } from '../contracts/transport.ts'
-import type { TransportEvent } from '../trace.ts'
+import type { TransportEvent } from '../logging/trace.ts'
 import type { NetworkTransport } from '../transport/network-transport.ts'
 import type { NetworkTransportOptions } from '../transport/options.ts'
 import type { Peer } from '../types.ts'

@@ -1,6 +1,6 @@
-import { beginSnapshot } from '../contracts/begin-snapshot.ts'
 import type { StateMachine } from '../contracts/state-machine.ts'
 import { prefetchFirst } from '../node/snapshots/snapshot-stream.ts'
+import { beginSnapshot } from '../state-machine/begin-snapshot.ts'
 import {
   abandonSnapshot,
   type ApplyBench,

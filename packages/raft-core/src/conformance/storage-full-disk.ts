@@ -1,5 +1,5 @@
-import { isDiskFull } from '../contracts/disk-space.ts'
 import type { Storage } from '../contracts/storage.ts'
+import { isDiskFull } from '../storage/disk-space.ts'
 import { check, checkEqual, rejection, seededBytes } from './check.ts'
 import type { Bench, BenchTest } from './storage-bench.ts'
 import { batchOf, chunksOf } from './storage-model.ts'

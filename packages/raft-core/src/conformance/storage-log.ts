@@ -1,4 +1,4 @@
-import { systemEnvironment } from '../environment.ts'
+import { systemEnvironment } from '../platform/environment.ts'
 import { type Entry, type HardState, INITIAL_HARD_STATE, ORIGIN } from '../types.ts'
 import { check, checkEqual, checkRejects, seededBytes } from './check.ts'
 import type { Bench, BenchTest } from './storage-bench.ts'

@@ -1,7 +1,7 @@
 /**
  * A three-node test cluster that records delivered messages, plus helpers that wait for delivery.
  */
-import { hasSender, MISSING_SENDER } from '../contracts/sender.ts'
+import { hasSender, MISSING_SENDER } from '../codec/sender.ts'
 import type { Transport, TransportHandlers } from '../contracts/transport.ts'
 import type { Heartbeat, Message } from '../messages.ts'
 import type { NodeId, Peer } from '../types.ts'

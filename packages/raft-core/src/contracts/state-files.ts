@@ -1,4 +1,4 @@
-import { checkString } from '../checks.ts'
+import { checkString } from '../arguments/checks.ts'
 
 /**
  * Stores write-once files for a durable state machine. There are implementations for disk, memory

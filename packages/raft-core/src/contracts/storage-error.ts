@@ -1,4 +1,4 @@
-import { recognizeCopies } from '../package-instances.ts'
+import { recognizeCopies } from '../platform/package-instances.ts'
 
 /**
  * Storage error codes and their recovery actions.

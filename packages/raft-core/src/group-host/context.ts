@@ -3,7 +3,7 @@ import type { MetricRecorder } from '../node/metrics/recorder.ts'
 import type { SharedState } from '../shared-transport/group-transport.ts'
 import type { SharedTransport } from '../shared-transport/shared-transport.ts'
 import type { NodeId, Peer } from '../types.ts'
-import type { Warn } from '../warnings.ts'
+import type { Warn } from '../warnings/warnings.ts'
 import type { GroupHostOptions, HostedGroup } from './contract.ts'
 
 /** What the components of a host share. */

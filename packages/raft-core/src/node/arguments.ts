@@ -11,7 +11,7 @@ import {
   checkSignal,
   checkString,
   wrongType,
-} from '../checks.ts'
+} from '../arguments/checks.ts'
 import { encodeMembership } from '../codec/records.ts'
 import { type DurableStateMachine, isDurable } from '../contracts/durable-state-machine.ts'
 import type { StateMachine } from '../contracts/state-machine.ts'
@@ -23,7 +23,7 @@ import {
   type NodeId,
   type Peer,
 } from '../types.ts'
-import { type Warn, warnUnknownOptions } from '../warnings.ts'
+import { type Warn, warnUnknownOptions } from '../warnings/warnings.ts'
 import type { Waiting } from './requests.ts'
 
 const MAX_ID_BYTES = 255

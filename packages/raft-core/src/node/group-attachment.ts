@@ -1,6 +1,6 @@
 import type { ActivityListener, GroupContext } from '../contracts/group-context.ts'
-import type { Environment } from '../environment.ts'
 import type { NodeOptions } from '../options.ts'
+import type { Environment } from '../platform/environment.ts'
 import type { Raft } from '../protocol/raft.ts'
 import type { BackupOptions } from './requests.ts'
 import type { Lifetime } from './scheduling/lifetime.ts'

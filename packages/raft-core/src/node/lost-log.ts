@@ -1,8 +1,8 @@
-import type { Environment } from '../environment.ts'
 import { LostLogError } from '../errors.ts'
 import type { NodeOptions } from '../options.ts'
+import type { Environment } from '../platform/environment.ts'
+import { sleep } from '../platform/waiting.ts'
 import type { Raft } from '../protocol/raft.ts'
-import { sleep } from '../waiting.ts'
 import type { RejectionRecord } from './startup/rejection.ts'
 import type { WriteQueue } from './write-queue.ts'
 

@@ -1,4 +1,4 @@
-import { onAbort } from '../waiting.ts'
+import { onAbort } from '../platform/waiting.ts'
 import type { Waiting } from './requests.ts'
 import type { NodeStatus } from './status.ts'
 

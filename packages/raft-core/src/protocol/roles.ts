@@ -1,5 +1,5 @@
 import { assert } from '../errors.ts'
-import type { Role } from '../trace.ts'
+import type { Role } from '../logging/trace.ts'
 import type { Entry, NodeId, Term } from '../types.ts'
 import { noOpData } from './cluster-id.ts'
 import { broadcastHeartbeat } from './heartbeat.ts'

@@ -1,5 +1,5 @@
 import { Writer } from '../codec/bytes.ts'
-import { type Environment, runAfter } from '../environment.ts'
+import { type Environment, runAfter } from '../platform/environment.ts'
 import { encodePacket, Kind, OVERHEAD_BYTES } from './packets.ts'
 
 /** The target size of an envelope. A larger packet is sent by itself. */

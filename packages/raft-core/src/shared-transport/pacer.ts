@@ -1,4 +1,4 @@
-import { type Environment, runAfter } from '../environment.ts'
+import { type Environment, runAfter } from '../platform/environment.ts'
 
 /** An election takes about a millisecond, so this rate leaves time for the active groups. */
 const STEP_MS = 50

@@ -1,5 +1,5 @@
-import { bindContext } from '../async-context.ts'
-import { type Environment, runAfter } from '../environment.ts'
+import { bindContext } from '../platform/async-context.ts'
+import { type Environment, runAfter } from '../platform/environment.ts'
 
 /**
  * Returns an environment in which all timers with the same interval fire together, and all scheduled

@@ -1,23 +1,28 @@
 /** Runs many Raft groups over one transport. */
-import { guardCallback, warnThrough } from '../callbacks.ts'
-import { checkMethods, checkObject, checkOptional } from '../checks.ts'
+import { checkMethods, checkObject, checkOptional } from '../arguments/checks.ts'
 import type { Closable } from '../contracts/closable.ts'
 import type { Transport } from '../contracts/transport.ts'
-import { type Environment, systemEnvironment } from '../environment.ts'
 import { RaftError } from '../errors.ts'
 import { idFrom, peersFrom } from '../node/arguments.ts'
 import type { StartNodeOptions } from '../node/node.ts'
 import { SharedBudget, type SharedBudgets } from '../node/proposals/shared-budget.ts'
 import type { NodeOptions } from '../options.ts'
+import { type Environment, systemEnvironment } from '../platform/environment.ts'
 import { resolveNumbers } from '../transport/options.ts'
 import type { AllowUndefined, NodeId, Peer } from '../types.ts'
-import { type OnWarning, type Warn, warningLimit, warnUnknownOptions } from '../warnings.ts'
+import { guardCallback, warnThrough } from '../warnings/callbacks.ts'
+import {
+  type OnWarning,
+  type Warn,
+  warningLimit,
+  warnUnknownOptions,
+} from '../warnings/warnings.ts'
 import { Dispatcher, type Listener, type StoppedGroup } from './dispatcher.ts'
 import { GroupTransport, type SharedState } from './group-transport.ts'
 import { Links } from './links.ts'
 import { Pacer } from './pacer.ts'
-import { HEARTBEAT_MS } from './peer-monitor.ts'
 import { NO_STAMP } from './packets.ts'
+import { HEARTBEAT_MS } from './peer-monitor.ts'
 import { shareEnvironment } from './shared-environment.ts'
 
 export interface SharedTransportOptions {

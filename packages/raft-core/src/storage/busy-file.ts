@@ -1,5 +1,5 @@
-import { systemEnvironment } from '../environment.ts'
-import { sleep } from '../waiting.ts'
+import { systemEnvironment } from '../platform/environment.ts'
+import { sleep } from '../platform/waiting.ts'
 
 /** A directory is not empty as long as another program has one of its deleted files open. */
 const BUSY_CODES: readonly unknown[] = ['EPERM', 'EACCES', 'EBUSY', 'ENOTEMPTY']

@@ -1,8 +1,8 @@
-import { checkBytes } from '../checks.ts'
+import { checkBytes } from '../arguments/checks.ts'
+import type { Storage, StoredSnapshot } from '../contracts/storage.ts'
 import { RaftError } from '../errors.ts'
 import type { SnapshotMeta } from '../types.ts'
-import { isDiskFull } from '../contracts/disk-space.ts'
-import type { Storage, StoredSnapshot } from '../contracts/storage.ts'
+import { isDiskFull } from './disk-space.ts'
 
 /** Each storage adds the location of the data. */
 interface Committed {

@@ -2,7 +2,7 @@
  * Guards the application's callbacks that run in socket event handlers. Any remote host can trigger
  * them, so a failure must affect only that connection.
  */
-import { catchRejection, guardCallback, warnOfFailure } from '../callbacks.ts'
+import { catchRejection, guardCallback, warnOfFailure } from '../warnings/callbacks.ts'
 
 /** Wraps `onHttp`, so that a failure closes the connection and emits a warning. */
 export function guardHttpHandler<Socket extends { destroy(): unknown }>(

@@ -1,6 +1,6 @@
 import type { TransportHandlers } from '../contracts/transport.ts'
-import type { Environment } from '../environment.ts'
 import type { Heartbeat, Message, PreVote } from '../messages.ts'
+import type { Environment } from '../platform/environment.ts'
 import { type NodeId, ORIGIN, type Peer } from '../types.ts'
 import type { ResolvedNetworkOptions } from './options.ts'
 import { placeToCall } from './places.ts'

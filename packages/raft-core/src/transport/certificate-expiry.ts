@@ -3,8 +3,8 @@
  * only when they are interrupted, and then on all members at once.
  */
 import type { X509Certificate } from 'node:crypto'
-import type { Environment } from '../environment.ts'
-import { quote, type Warn } from '../warnings.ts'
+import type { Environment } from '../platform/environment.ts'
+import { quote, type Warn } from '../warnings/warnings.ts'
 import { endOf, findChain, latestFirst, parseCertificates, toMs } from './certificate-chain.ts'
 
 /** The warning comes 30 days ahead, or in the last tenth of a shorter lifetime, when automatic renewal is overdue. */

@@ -3,7 +3,7 @@
  * would otherwise show only after several members have restarted.
  */
 import type { X509Certificate } from 'node:crypto'
-import { quote } from '../warnings.ts'
+import { quote } from '../warnings/warnings.ts'
 import { findChain, parseCertificates } from './certificate-chain.ts'
 
 const USAGES = { serverAuth: '1.3.6.1.5.5.7.3.1', clientAuth: '1.3.6.1.5.5.7.3.2' } as const

@@ -3,7 +3,7 @@
  * in a process, and cannot cancel one. Connection attempts therefore share one lookup per name, which
  * may outlast them.
  */
-import { type Environment, runAfter, systemEnvironment } from '../environment.ts'
+import { type Environment, runAfter, systemEnvironment } from '../platform/environment.ts'
 import { type HostAddress, resolveWithSystem } from './system-resolver.ts'
 
 /** If a lookup takes longer, callers use the previous addresses in the meantime. */

@@ -1,13 +1,13 @@
 /** Protocol-independent logic shared by all network transports. */
-import { checkMethods, checkObject } from '../checks.ts'
+import { checkMethods, checkObject } from '../arguments/checks.ts'
 import type { Closable } from '../contracts/closable.ts'
 import type { OpenSnapshot, TransportHandlers } from '../contracts/transport.ts'
-import { systemEnvironment } from '../environment.ts'
 import { RaftError } from '../errors.ts'
 import type { InstallSnapshot, Message } from '../messages.ts'
+import { systemEnvironment } from '../platform/environment.ts'
+import { AbortScope } from '../platform/waiting.ts'
 import type { NodeId, Peer } from '../types.ts'
-import { AbortScope } from '../waiting.ts'
-import { emitWarning, type Warn } from '../warnings.ts'
+import { emitWarning, type Warn } from '../warnings/warnings.ts'
 import { type Caller, type CallerHandlers, CallerVerifier } from './caller-verifier.ts'
 import { CertificateExpiry } from './certificate-expiry.ts'
 import { findUsageMistakes } from './certificate-usage.ts'
@@ -15,8 +15,8 @@ import { type CallSelf, DuplicateProbe } from './duplicate-probe.ts'
 import { checkExposure } from './exposure.ts'
 import type { NetworkTransport } from './network-transport.ts'
 import type { ResolvedNetworkOptions } from './options.ts'
-import type { PeerReports, Reconnector } from './reconnector.ts'
 import { placeToCall } from './places.ts'
+import type { PeerReports, Reconnector } from './reconnector.ts'
 import {
   checkListenerRenewal,
   checkRenewal,

@@ -1,7 +1,7 @@
 /** Validates listen addresses and peer addresses, and determines which of them use TLS. */
-import { checkOptional, omitUndefined, warnUnknownOptions, wrongType } from '../checks.ts'
-import { copyOptions } from '../copy-options.ts'
-import type { Warn } from '../warnings.ts'
+import { checkOptional, omitUndefined, warnUnknownOptions, wrongType } from '../arguments/checks.ts'
+import { copyOptions } from '../arguments/copy-options.ts'
+import type { Warn } from '../warnings/warnings.ts'
 import { formatPlace, parseAddress, type Place } from './address.ts'
 
 /** An endpoint to listen on. Port 0 selects an ephemeral port, which `address()` reports. */

@@ -1,10 +1,10 @@
-import { type Environment, runAfter, systemEnvironment } from '../environment.ts'
-import type { TransportEvent } from '../trace.ts'
+import type { TransportEvent } from '../logging/trace.ts'
+import { type Environment, runAfter, systemEnvironment } from '../platform/environment.ts'
 import type { NodeId } from '../types.ts'
-import type { ConnectionWarnings } from './connection-warnings.ts'
-import { PeerDownDetector, type Failure, isRefusal } from './peer-down-detector.ts'
 import { AddressRotation } from './address-rotation.ts'
 import { Backoff } from './backoff.ts'
+import type { ConnectionWarnings } from './connection-warnings.ts'
+import { PeerDownDetector, type Failure, isRefusal } from './peer-down-detector.ts'
 
 /** The minimum interval between two reports of lost messages. */
 const LOST_EVERY_MS = 100

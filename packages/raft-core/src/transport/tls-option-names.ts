@@ -1,5 +1,5 @@
-import { copyOptions } from '../copy-options.ts'
-import { type Warn, warnUnknownOptions } from '../warnings.ts'
+import { copyOptions } from '../arguments/copy-options.ts'
+import { type Warn, warnUnknownOptions } from '../warnings/warnings.ts'
 
 /** The options of Node's secure contexts, TLS servers and TLS sockets. */
 // prettier-ignore

@@ -1,11 +1,11 @@
 import { describe, expect, test, vi } from 'vitest'
-import { type Environment, systemEnvironment } from '../../src/environment.ts'
 import {
   bootstrapFromState,
   type BootstrapOptions,
   importSnapshot,
 } from '../../src/node/offline/bootstrap-from-state.ts'
 import type { FirstCommands } from '../../src/node/offline/first-commands.ts'
+import { type Environment, systemEnvironment } from '../../src/platform/environment.ts'
 import { Disk } from '../support/disk.ts'
 import { read, text, voters } from '../support/messages.ts'
 import { ListMachine, TestStorage, World } from '../support/world.ts'

@@ -1,5 +1,5 @@
 import { describe, expect, test, vi } from 'vitest'
-import { type Environment, systemEnvironment } from '../../src/environment.ts'
+import { type Environment, systemEnvironment } from '../../src/platform/environment.ts'
 import { only, text, voters } from '../support/messages.ts'
 import { watchOutcome, World } from '../support/world.ts'
 

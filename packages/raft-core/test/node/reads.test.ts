@@ -1,6 +1,6 @@
 import { describe, expect, test } from 'vitest'
+import type { RaftEvent } from '../../src/logging/trace.ts'
 import type { Consistency } from '../../src/node/consistency.ts'
-import type { RaftEvent } from '../../src/trace.ts'
 import { only, text, voters } from '../support/messages.ts'
 import { watchOutcome, World } from '../support/world.ts'
 

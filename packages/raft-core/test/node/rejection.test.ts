@@ -1,6 +1,6 @@
 import { describe, expect, test } from 'vitest'
-import { lostDataError } from '../../src/contracts/data-directory.ts'
 import { copyStorage, InvariantError, recoverCluster } from '../../src/index.ts'
+import { lostDataError } from '../../src/storage/data-directory.ts'
 import { Disk } from '../support/disk.ts'
 import { heartbeat, requestVote, text, voters } from '../support/messages.ts'
 import { loadDisk, saveDisk } from '../support/saved-disk.ts'

@@ -1,8 +1,8 @@
 import { expect, test, vi } from 'vitest'
-import type { Environment } from '../../src/environment.ts'
 import { RaftError } from '../../src/errors.ts'
 import { Inbox } from '../../src/node/scheduling/inbox.ts'
 import { Scheduler } from '../../src/node/scheduling/scheduler.ts'
+import type { Environment } from '../../src/platform/environment.ts'
 import { manualClock } from '../shared-transport/scripted-process.ts'
 import { macrotask, watchOutcome } from '../support/world.ts'
 

@@ -1,12 +1,12 @@
 import { describe, expect, test } from 'vitest'
-import type { Environment } from '../../src/environment.ts'
-import { SnapshotMonitor } from '../../src/node/snapshots/snapshot-monitor.ts'
 import { LogRetention } from '../../src/node/snapshots/log-retention.ts'
 import { parseRetryAfter, retryAfterError } from '../../src/node/snapshots/retry-after.ts'
+import { SnapshotMonitor } from '../../src/node/snapshots/snapshot-monitor.ts'
 import { SnapshotSchedule } from '../../src/node/snapshots/snapshot-schedule.ts'
 import type { StateReader } from '../../src/node/snapshots/state-reader.ts'
 import { TransferBackoff } from '../../src/node/snapshots/transfer-backoff.ts'
 import { resolveOptions } from '../../src/options.ts'
+import type { Environment } from '../../src/platform/environment.ts'
 import { expectBoundedBackoff } from '../support/backoff.ts'
 
 describe('the snapshot schedule', () => {

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest'
-import type { RaftEvent } from '../../src/trace.ts'
+import type { RaftEvent } from '../../src/logging/trace.ts'
 import { text } from '../support/messages.ts'
 import { watchOutcome, World } from '../support/world.ts'
 

@@ -2,7 +2,14 @@
 import { describe, expect, test } from 'vitest'
 import type { DurableSnapshotMeta } from '../../src/contracts/durable-state-machine.ts'
 import type { Stored } from '../../src/contracts/storage.ts'
-import type { Environment } from '../../src/environment.ts'
+import { checkBumps, raise, raiseTo } from '../../src/node/offline/raise.ts'
+import { withClusterId } from '../../src/node/snapshots/durable-state.ts'
+import {
+  encodeSyncPoint,
+  findUnverifiedCommands,
+  loadSyncPoint,
+  replayToSyncPoint,
+} from '../../src/node/snapshots/sync-point.ts'
 import {
   advertisedAddress,
   findMembershipMistake,
@@ -12,14 +19,7 @@ import {
   findMissingSafeguard,
   mayBeSameCluster,
 } from '../../src/node/startup/owner.ts'
-import { checkBumps, raise, raiseTo } from '../../src/node/offline/raise.ts'
-import { withClusterId } from '../../src/node/snapshots/durable-state.ts'
-import {
-  encodeSyncPoint,
-  findUnverifiedCommands,
-  loadSyncPoint,
-  replayToSyncPoint,
-} from '../../src/node/snapshots/sync-point.ts'
+import type { Environment } from '../../src/platform/environment.ts'
 import { bootstrapMembership, type Membership } from '../../src/types.ts'
 import { Disk } from '../support/disk.ts'
 import {

@@ -1,4 +1,5 @@
 import { describe, expect, test } from 'vitest'
+import type { Role } from '../../src/logging/trace.ts'
 import {
   fitnessOf,
   isBlocked,
@@ -7,7 +8,6 @@ import {
   ticksUntilWork,
 } from '../../src/protocol/idle.ts'
 import { stateOf } from '../../src/protocol/inspect.ts'
-import type { Role } from '../../src/trace.ts'
 import {
   commands,
   heartbeat,

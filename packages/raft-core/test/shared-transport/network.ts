@@ -8,7 +8,7 @@ import {
   type TransportHandlers,
 } from '../../src/index.ts'
 import { untilAborted } from '../../src/node/snapshots/snapshot-stream.ts'
-import { sleep, unlessAborted } from '../../src/waiting.ts'
+import { sleep, unlessAborted } from '../../src/platform/waiting.ts'
 import { macrotask } from '../support/world.ts'
 
 let current: Environment | undefined

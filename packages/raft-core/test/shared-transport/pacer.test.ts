@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest'
-import { runAfter } from '../../src/environment.ts'
+import { runAfter } from '../../src/platform/environment.ts'
 import { Pacer } from '../../src/shared-transport/pacer.ts'
 import { pass, virtualTime } from './network.ts'
 

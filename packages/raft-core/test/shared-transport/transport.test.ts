@@ -1,9 +1,9 @@
 /** Tests the routing and the peer list of `sharedTransport`, without nodes. */
 import { expect, test, vi } from 'vitest'
+import { type Message, type OpenSnapshot, type Peer, wrapTransport } from '../../src/index.ts'
+import { sleep, unlessAborted } from '../../src/platform/waiting.ts'
 import { shareEnvironment } from '../../src/shared-transport/shared-environment.ts'
 import { SnapshotScheduler } from '../../src/shared-transport/snapshot-scheduler.ts'
-import { type Message, type OpenSnapshot, type Peer, wrapTransport } from '../../src/index.ts'
-import { sleep, unlessAborted } from '../../src/waiting.ts'
 import { appendEntries, commands, installSnapshot, preVote } from '../support/messages.ts'
 import { createCluster } from './group-cluster.ts'
 import { pass, virtualTime } from './network.ts'

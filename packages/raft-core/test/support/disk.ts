@@ -1,5 +1,5 @@
-import { LogOutline } from '../../src/contracts/log-outline.ts'
 import type { AppendBatch, Stored } from '../../src/contracts/storage.ts'
+import { LogOutline } from '../../src/storage/log-outline.ts'
 import {
   type Entry,
   type HardState,

@@ -1,7 +1,7 @@
 import { encodeClusterId } from '../../src/codec/records.ts'
+import type { RaftEvent } from '../../src/logging/trace.ts'
 import type { HeartbeatReply, Message } from '../../src/messages.ts'
 import type { MembershipOutcome } from '../../src/protocol/index.ts'
-import type { RaftEvent } from '../../src/trace.ts'
 import type { ClusterId, Entry, Membership, MembershipChange, NodeId } from '../../src/types.ts'
 import { accepted, appendEntries, heartbeat, heartbeatReply, voters } from './messages.ts'
 import { type Server, server, type ServerOptions } from './server.ts'

@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest'
+import type { TransportEvent } from '../../src/logging/trace.ts'
 import type { Message } from '../../src/messages.ts'
-import type { TransportEvent } from '../../src/trace.ts'
 import { CallerVerifier } from '../../src/transport/caller-verifier.ts'
 import { type NetworkTransportOptions, resolveNetworkOptions } from '../../src/transport/options.ts'
 import type { PeerTls } from '../../src/transport/tls-options.ts'

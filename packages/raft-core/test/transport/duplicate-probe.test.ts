@@ -1,6 +1,6 @@
 import { describe, expect, test, vi } from 'vitest'
+import { sleep, unlessAborted } from '../../src/platform/waiting.ts'
 import { type CallSelf, DuplicateProbe } from '../../src/transport/duplicate-probe.ts'
-import { sleep, unlessAborted } from '../../src/waiting.ts'
 import { pass, virtualTime } from '../shared-transport/network.ts'
 
 const hang: CallSelf = (_, signal) => unlessAborted(new Promise(() => {}), signal)

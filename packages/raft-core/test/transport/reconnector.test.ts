@@ -1,6 +1,6 @@
 import { describe, expect, test } from 'vitest'
-import type { Environment } from '../../src/environment.ts'
-import type { TransportEvent } from '../../src/trace.ts'
+import type { TransportEvent } from '../../src/logging/trace.ts'
+import type { Environment } from '../../src/platform/environment.ts'
 import { type PeerReports, Reconnector } from '../../src/transport/reconnector.ts'
 
 /** Simulated time, which the test advances. */

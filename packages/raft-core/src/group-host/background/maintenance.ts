@@ -2,7 +2,7 @@
  * The background work of a host. A replica without a leader polls all processes, because its group may have
  * been deleted, or its former members may all have left. A pending deletion is announced in the same way.
  */
-import { sleep } from '../../waiting.ts'
+import { sleep } from '../../platform/waiting.ts'
 import { repairCreation } from '../calls/create.ts'
 import type { Moves } from '../calls/moves.ts'
 import type { Operation } from '../calls/operation.ts'

@@ -1,5 +1,4 @@
 /** Validates the options of a host, and the arguments of its methods. */
-import { warnThrough } from '../../callbacks.ts'
 import {
   checkArray,
   checkFunction,
@@ -8,11 +7,12 @@ import {
   checkObject,
   checkOptional,
   wrongType,
-} from '../../checks.ts'
+} from '../../arguments/checks.ts'
 import { idFrom, peersFrom } from '../../node/arguments.ts'
 import { processOf } from '../../shared-transport/replica-id.ts'
 import type { NodeId, Peer } from '../../types.ts'
-import { describeUnknownOption, type Warn, warnUnknownOptions } from '../../warnings.ts'
+import { warnThrough } from '../../warnings/callbacks.ts'
+import { describeUnknownOption, type Warn, warnUnknownOptions } from '../../warnings/warnings.ts'
 import type { GroupHostOptions, GroupSelection, HostedGroup, Move } from '../contract.ts'
 
 /** Leaves space for a generation within the 255 bytes of a node id. */

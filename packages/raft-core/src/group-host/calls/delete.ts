@@ -1,12 +1,11 @@
 /** Deletes a group: first on this process, and then on the others, through their reports. */
 import { RaftError } from '../../errors.ts'
 import type { NodeId } from '../../types.ts'
-import { inGroup } from '../../warnings.ts'
+import { inGroup } from '../../warnings/warnings.ts'
 import type { HostedGroup } from '../contract.ts'
 import { afterEffect } from '../rules/effects.ts'
 import { hasIdentity, identityOf, isSameGroup, isSuperseded } from '../rules/identity.ts'
 import { mayExistElsewhere } from '../rules/name-reuse.ts'
-import type { Operation } from './operation.ts'
 import {
   checkAllReplied,
   describeView,
@@ -27,6 +26,7 @@ import {
 } from '../rules/records.ts'
 import { allViews, liveView, type Report } from '../rules/reports.ts'
 import { generationAmong, type View } from '../view.ts'
+import type { Operation } from './operation.ts'
 
 export async function deleteGroup<Group extends HostedGroup>(
   operation: Operation<Group>,

@@ -1,8 +1,8 @@
 /** Gives a group exactly the requested voters, in one membership change. */
 import { RaftError } from '../../errors.ts'
 import type { RunningNode } from '../../node/node.ts'
+import { sleep } from '../../platform/waiting.ts'
 import type { MembershipChange, NodeId, Peer } from '../../types.ts'
-import { sleep } from '../../waiting.ts'
 import type { HostContext } from '../context.ts'
 import type { HostedGroup } from '../contract.ts'
 import { ObsoleteMoveError } from './obsolete-move.ts'

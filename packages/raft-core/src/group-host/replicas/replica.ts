@@ -1,15 +1,15 @@
 import type { GroupMember } from '../../contracts/group-context.ts'
 import type { Storage } from '../../contracts/storage.ts'
-import { runAfter } from '../../environment.ts'
 import { assert, LostLogError, RaftError } from '../../errors.ts'
+import { runAfter } from '../../platform/environment.ts'
 import { CLUSTER_ID_INDEX } from '../../protocol/cluster-id.ts'
 import { formatReplicaId } from '../../shared-transport/replica-id.ts'
 import { type NodeId, ORIGIN, RECOVERY_TERM_STEP } from '../../types.ts'
-import { inGroup } from '../../warnings.ts'
-import { groupError } from '../rules/group-error.ts'
+import { inGroup } from '../../warnings/warnings.ts'
 import type { HostContext } from '../context.ts'
 import type { HostedGroup, Move } from '../contract.ts'
 import { effectError } from '../rules/effects.ts'
+import { groupError } from '../rules/group-error.ts'
 import { ancestorsAfter, drawIdentity } from '../rules/identity.ts'
 import {
   asCreated,

@@ -1,9 +1,9 @@
 /** Decides which replicas stay in memory. Each process decides by itself. */
-import { runAfter } from '../../environment.ts'
 import { RaftError } from '../../errors.ts'
+import { runAfter } from '../../platform/environment.ts'
+import { unlessAborted } from '../../platform/waiting.ts'
 import { processOf } from '../../shared-transport/replica-id.ts'
-import { unlessAborted } from '../../waiting.ts'
-import { inGroup } from '../../warnings.ts'
+import { inGroup } from '../../warnings/warnings.ts'
 import type { HostContext } from '../context.ts'
 import type { HostedGroup } from '../contract.ts'
 import type { Replica } from './replica.ts'

@@ -1,5 +1,5 @@
 import { RaftError } from '../../errors.ts'
-import { inGroup } from '../../warnings.ts'
+import { inGroup } from '../../warnings/warnings.ts'
 
 const named = new WeakSet<Error>()
 

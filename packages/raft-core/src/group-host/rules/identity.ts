@@ -2,7 +2,7 @@
  * A group's identity is chosen when it is created, restored or recovered. Every replica stores it, and it
  * is only ever compared for equality.
  */
-import type { Environment } from '../../environment.ts'
+import type { Environment } from '../../platform/environment.ts'
 import type { NodeId } from '../../types.ts'
 import {
   hasInferredIdentity,

@@ -2,12 +2,12 @@
  * The backup of a node or a group: the 16 ASCII bytes `coracle group 1\n`, the term and the index of its
  * snapshot (u64 each), the state machine's snapshot, and a CRC-32 of all that.
  */
-import { checkBytes } from '../../checks.ts'
+import { checkBytes } from '../../arguments/checks.ts'
 import { Reader, Writer } from '../../codec/bytes.ts'
+import { joined } from '../../codec/joined.ts'
 import { readPosition, writePosition } from '../../codec/records.ts'
-import { joined } from '../../joined.ts'
-import { NOTHING_HELD, prepend, verified, withChecksum } from '../snapshots/snapshot-stream.ts'
 import type { Position } from '../../types.ts'
+import { NOTHING_HELD, prepend, verified, withChecksum } from '../snapshots/snapshot-stream.ts'
 import { findBackupKind, wrongBackupError } from './backup-kind.ts'
 
 const MAGIC = 'coracle group 1\n'

@@ -1,16 +1,16 @@
 import type { Transport } from '../../contracts/transport.ts'
 import { RaftError } from '../../errors.ts'
 import { changeOptions, type LiveOptions, type NodeOptions } from '../../options.ts'
+import { unlessAborted } from '../../platform/waiting.ts'
 import type { MembershipRefusal } from '../../protocol/membership-change.ts'
 import type { Raft } from '../../protocol/raft.ts'
 import type { Membership, MembershipChange, NodeId, Peer, Term } from '../../types.ts'
-import { unlessAborted } from '../../waiting.ts'
+import { fitTransport } from '../proposals/size-limits.ts'
+import type { MembershipChangeOptions, Waiting } from '../requests.ts'
+import type { Scheduler } from '../scheduling/scheduler.ts'
+import type { Ticker } from '../scheduling/ticker.ts'
 import { type NodeContext, addMember, replaceMember, type Replacement } from './add-member.ts'
 import { changeIfQuorumRemains } from './quorum-check.ts'
-import type { MembershipChangeOptions, Waiting } from '../requests.ts'
-import { fitTransport } from '../proposals/size-limits.ts'
-import type { Ticker } from '../scheduling/ticker.ts'
-import type { Scheduler } from '../scheduling/scheduler.ts'
 
 const REFUSALS = {
   'not-leader': 'NOT_LEADER',

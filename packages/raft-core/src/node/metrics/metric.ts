@@ -1,4 +1,4 @@
-import { checkArray } from '../../checks.ts'
+import { checkArray } from '../../arguments/checks.ts'
 
 /** A metric as plain data, with Prometheus's naming conventions. */
 export interface Metric {

@@ -1,10 +1,10 @@
-import { checkInteger, checkMethods } from '../../checks.ts'
-import { beginSnapshot } from '../../contracts/begin-snapshot.ts'
+import { checkInteger, checkMethods } from '../../arguments/checks.ts'
 import type { StateMachine } from '../../contracts/state-machine.ts'
 import type { Storage } from '../../contracts/storage.ts'
-import { type Environment, systemEnvironment } from '../../environment.ts'
 import { RaftError } from '../../errors.ts'
+import { type Environment, systemEnvironment } from '../../platform/environment.ts'
 import { CLUSTER_ID_INDEX, drawClusterId } from '../../protocol/cluster-id.ts'
+import { beginSnapshot } from '../../state-machine/begin-snapshot.ts'
 import {
   bootstrapMembership,
   type Membership,
@@ -12,12 +12,12 @@ import {
   type Peer,
   type Position,
 } from '../../types.ts'
-import { warnUnknownOptions } from '../../warnings.ts'
+import { warnUnknownOptions } from '../../warnings/warnings.ts'
 import { checkStorage, checkWaiting, idFrom, textFrom } from '../arguments.ts'
-import { commitFirstCommands, type FirstCommands } from './first-commands.ts'
-import { checkComplete, INCOMPLETE_COPY } from '../startup/owner.ts'
 import type { Waiting } from '../requests.ts'
 import { measured, untilAborted } from '../snapshots/snapshot-stream.ts'
+import { checkComplete, INCOMPLETE_COPY } from '../startup/owner.ts'
+import { commitFirstCommands, type FirstCommands } from './first-commands.ts'
 
 export interface BootstrapOptions extends Waiting {
   /** The id of the first member, which owns the storage. */

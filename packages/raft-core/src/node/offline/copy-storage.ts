@@ -1,10 +1,10 @@
 import type { Storage, Stored } from '../../contracts/storage.ts'
 import { assert, RaftError } from '../../errors.ts'
-import { warnUnknownOptions } from '../../warnings.ts'
+import { warnUnknownOptions } from '../../warnings/warnings.ts'
 import { checkStorage, checkWaiting } from '../arguments.ts'
-import { checkComplete, INCOMPLETE_COPY } from '../startup/owner.ts'
 import type { Waiting } from '../requests.ts'
 import { untilAborted } from '../snapshots/snapshot-stream.ts'
+import { checkComplete, INCOMPLETE_COPY } from '../startup/owner.ts'
 
 const BATCH_BYTES = 4 << 20
 /**

@@ -6,8 +6,8 @@
  * comes from a counter based on the wall clock, which grows faster than any cluster can commit
  * writes.
  */
-import { checkInteger } from '../../checks.ts'
-import type { Environment } from '../../environment.ts'
+import { checkInteger } from '../../arguments/checks.ts'
+import type { Environment } from '../../platform/environment.ts'
 
 /** 2025-01-01T00:00:00Z. */
 const EPOCH_MS = 1_735_689_600_000

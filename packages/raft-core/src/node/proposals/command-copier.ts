@@ -1,4 +1,4 @@
-import { builtinModule } from '../../builtin.ts'
+import { builtinModule } from '../../platform/builtin.ts'
 
 /** A retained command keeps its whole block in memory, so blocks are small. */
 const BLOCK_BYTES = 8 << 10

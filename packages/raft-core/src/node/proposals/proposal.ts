@@ -1,7 +1,7 @@
-import { catchRejection, warnOfFailure } from '../../callbacks.ts'
 import { assert, RaftError } from '../../errors.ts'
+import { onAbort } from '../../platform/waiting.ts'
 import type { LogIndex, NodeId, Term } from '../../types.ts'
-import { onAbort } from '../../waiting.ts'
+import { catchRejection, warnOfFailure } from '../../warnings/callbacks.ts'
 import { COUNTER, type MetricRecorder } from '../metrics/recorder.ts'
 import type { Applied } from '../requests.ts'
 

@@ -1,7 +1,7 @@
-import { bindContext } from '../../async-context.ts'
-import type { Environment } from '../../environment.ts'
 import { RaftError } from '../../errors.ts'
-import { onAbort } from '../../waiting.ts'
+import { bindContext } from '../../platform/async-context.ts'
+import type { Environment } from '../../platform/environment.ts'
+import { onAbort } from '../../platform/waiting.ts'
 
 interface Job {
   readonly run: () => void

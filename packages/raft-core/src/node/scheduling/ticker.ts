@@ -1,5 +1,5 @@
-import type { Environment } from '../../environment.ts'
 import type { NodeOptions } from '../../options.ts'
+import type { Environment } from '../../platform/environment.ts'
 import type { Scheduler } from './scheduler.ts'
 
 /**

@@ -1,8 +1,8 @@
+import type { Trace } from '../../logging/trace.ts'
 import type { NodeOptions } from '../../options.ts'
 import type { Raft } from '../../protocol/raft.ts'
-import type { Trace } from '../../trace.ts'
 import type { LogIndex, NodeId } from '../../types.ts'
-import type { SafeWarn } from '../../warnings.ts'
+import type { SafeWarn } from '../../warnings/warnings.ts'
 import type { WriteQueue } from '../write-queue.ts'
 
 /**

@@ -1,5 +1,5 @@
 import type { NodeOptions } from '../../options.ts'
-import type { Warn } from '../../warnings.ts'
+import type { Warn } from '../../warnings/warnings.ts'
 import type { StateReader } from './state-reader.ts'
 
 /** A snapshot is reported if the state machine produces no data for this many election timeouts. */

@@ -1,5 +1,5 @@
-import type { Environment } from '../../environment.ts'
 import type { NodeOptions } from '../../options.ts'
+import type { Environment } from '../../platform/environment.ts'
 
 /** Each node varies its size and age thresholds by up to this fraction, in either direction. */
 const SPREAD = 0.25

@@ -3,12 +3,12 @@
  * snapshot, including bytes from earlier interrupted transfers, so integrity is verified end to
  * end.
  */
-import { checkBytes } from '../../checks.ts'
+import { checkBytes } from '../../arguments/checks.ts'
 import { crc32 } from '../../codec/crc32.ts'
-import { joined } from '../../joined.ts'
+import { joined } from '../../codec/joined.ts'
 import type { HeldSnapshot } from '../../contracts/transport.ts'
+import { unlessAborted } from '../../platform/waiting.ts'
 import type { Position } from '../../types.ts'
-import { unlessAborted } from '../../waiting.ts'
 
 const CHECKSUM_BYTES = 4
 /**

@@ -1,5 +1,5 @@
-import { type Environment, runAfter } from '../../environment.ts'
-import { AbortScope, unlessAborted } from '../../waiting.ts'
+import { type Environment, runAfter } from '../../platform/environment.ts'
+import { AbortScope, unlessAborted } from '../../platform/waiting.ts'
 
 /**
  * How long a stopping node waits for the state machine to finish a chunk and close its stream. The

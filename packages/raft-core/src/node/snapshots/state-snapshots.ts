@@ -3,13 +3,13 @@ import type {
   DurableSnapshotMeta,
   DurableStateMachine,
 } from '../../contracts/durable-state-machine.ts'
-import { LogOutline } from '../../contracts/log-outline.ts'
 import type { StateMachine } from '../../contracts/state-machine.ts'
 import type { Storage, Stored, StoredSnapshot } from '../../contracts/storage.ts'
-import type { Environment } from '../../environment.ts'
+import type { Environment } from '../../platform/environment.ts'
 import type { Raft } from '../../protocol/raft.ts'
+import { LogOutline } from '../../storage/log-outline.ts'
 import { type LogIndex, type NodeId, ORIGIN, type SnapshotMeta } from '../../types.ts'
-import type { SafeWarn, Warn } from '../../warnings.ts'
+import type { SafeWarn, Warn } from '../../warnings/warnings.ts'
 import type { Lifetime } from '../scheduling/lifetime.ts'
 import type { Scheduler } from '../scheduling/scheduler.ts'
 import type { StateReader } from './state-reader.ts'

@@ -2,7 +2,7 @@
  * A sync point records how far a state machine has synced its own database. The log can be compacted
  * up to that point without a snapshot. It also identifies the node that owns the database.
  */
-import { checkInteger } from '../../checks.ts'
+import { checkInteger } from '../../arguments/checks.ts'
 import {
   type DurableSnapshotMeta,
   type DurableStateMachine,

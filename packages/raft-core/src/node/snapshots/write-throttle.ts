@@ -1,6 +1,6 @@
-import type { Environment } from '../../environment.ts'
 import type { NodeOptions } from '../../options.ts'
-import { sleep } from '../../waiting.ts'
+import type { Environment } from '../../platform/environment.ts'
+import { sleep } from '../../platform/waiting.ts'
 import type { WriteQueue } from '../write-queue.ts'
 import type { StateReader } from './state-reader.ts'
 

@@ -7,11 +7,11 @@
  */
 import type { Stored } from '../../contracts/storage.ts'
 import type { Transport } from '../../contracts/transport.ts'
-import type { Environment } from '../../environment.ts'
 import { RaftError } from '../../errors.ts'
+import type { Environment } from '../../platform/environment.ts'
+import { unlessAborted } from '../../platform/waiting.ts'
 import type { NodeId, Peer } from '../../types.ts'
-import { unlessAborted } from '../../waiting.ts'
-import { quote, type Warn } from '../../warnings.ts'
+import { quote, type Warn } from '../../warnings/warnings.ts'
 import { storedMemberships } from './initial-membership.ts'
 import type { RejectionRecord } from './rejection.ts'
 

@@ -3,7 +3,7 @@ import type { NodeOptions } from '../../options.ts'
 import { CLUSTER_ID_INDEX } from '../../protocol/cluster-id.ts'
 import type { Raft } from '../../protocol/raft.ts'
 import type { NodeId } from '../../types.ts'
-import type { Warn } from '../../warnings.ts'
+import type { Warn } from '../../warnings/warnings.ts'
 
 /** How long a node waits for the same initial members before it warns, in election timeouts. */
 const WARNING_TIMEOUTS = 5

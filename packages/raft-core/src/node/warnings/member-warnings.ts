@@ -3,7 +3,7 @@
  * votes. It is not rejected, because some transports can reach it.
  */
 import type { Membership, NodeId, Peer } from '../../types.ts'
-import { quote, type SafeWarn, type Warn } from '../../warnings.ts'
+import { quote, type SafeWarn, type Warn } from '../../warnings/warnings.ts'
 import type { NodeStatus } from '../status.ts'
 
 /**

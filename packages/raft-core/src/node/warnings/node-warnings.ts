@@ -1,12 +1,12 @@
-import { warnOnRejection, warnThrough } from '../../callbacks.ts'
 import type { Transport } from '../../contracts/transport.ts'
+import { warnOnRejection, warnThrough } from '../../warnings/callbacks.ts'
 import {
   emitWarning,
   type OnWarning,
   type SafeWarn,
   type Warn,
   warnInGroup,
-} from '../../warnings.ts'
+} from '../../warnings/warnings.ts'
 
 export interface NodeWarnings {
   /** For mistakes in the configuration. An exception from `onWarning` reaches the caller. */

@@ -1,4 +1,4 @@
-import { builtinModule } from '../builtin.ts'
+import { builtinModule } from '../platform/builtin.ts'
 
 /**
  * Whether an error, or one of its causes, is one of these system errors. Compares the number too, because

@@ -1,5 +1,5 @@
 /** Data directory checks and error messages shared by the on-disk storage implementations. */
-import { StorageError } from './storage-error.ts'
+import { StorageError } from '../contracts/storage-error.ts'
 
 /** In lower case, because Windows varies the case of its names. `Icon\r` is a directory's icon on macOS. */
 const SYSTEM_FILES: readonly string[] = [

@@ -1,4 +1,4 @@
-import { bindContext } from './async-context.ts'
+import { bindContext } from '../platform/async-context.ts'
 import { consoleLog, type Log, type LogEvent } from './log.ts'
 
 /**

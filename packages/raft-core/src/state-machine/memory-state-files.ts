@@ -1,10 +1,10 @@
-import { checkBytes, checkInteger } from '../checks.ts'
-import { joined } from '../joined.ts'
-import type { AllowUndefined } from '../types.ts'
-import { warnUnknownOptions } from '../warnings.ts'
-import type { Closable } from './closable.ts'
+import { checkBytes, checkInteger } from '../arguments/checks.ts'
+import { joined } from '../codec/joined.ts'
+import type { Closable } from '../contracts/closable.ts'
+import { checkStateFileName, type StateFiles } from '../contracts/state-files.ts'
 import { RaftError } from '../errors.ts'
-import { checkStateFileName, type StateFiles } from './state-files.ts'
+import type { AllowUndefined } from '../types.ts'
+import { warnUnknownOptions } from '../warnings/warnings.ts'
 
 /** Creates in-memory {@link StateFiles}, which are lost when the process exits. */
 export function memoryStateFiles(): StateFiles & Closable {

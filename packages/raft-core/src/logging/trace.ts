@@ -1,5 +1,5 @@
-import type { MessageType } from './messages.ts'
-import type { LogIndex, Membership, NodeId, Position, Term } from './types.ts'
+import type { MessageType } from '../messages.ts'
+import type { LogIndex, Membership, NodeId, Position, Term } from '../types.ts'
 
 /**
  * A node's role (Fig. 4). A `pre-candidate` is in the pre-vote phase of an election (thesis 9.6).

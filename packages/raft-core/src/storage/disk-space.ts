@@ -1,6 +1,6 @@
 /** Recognizes a full disk, and keeps a snapshot or a compaction from filling it. */
+import { StorageError } from '../contracts/storage-error.ts'
 import { hasErrorCode } from './error-codes.ts'
-import { StorageError } from './storage-error.ts'
 
 /** The free space that a large snapshot leaves for the log and the storage engine. */
 const RESERVE_BYTES = 64 << 20

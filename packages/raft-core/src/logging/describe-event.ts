@@ -1,6 +1,6 @@
+import type { Membership, Position } from '../types.ts'
+import { warnUnknownOptions } from '../warnings/warnings.ts'
 import type { RaftEvent, TransportEvent } from './trace.ts'
-import type { Membership, Position } from './types.ts'
-import { warnUnknownOptions } from './warnings.ts'
 
 /** Formats a position as `term/index`. */
 export function formatPosition({ term, index }: Position): string {

@@ -1,6 +1,6 @@
 /** Detects mistakes in a state machine that would otherwise make the members diverge silently. */
+import type { StateMachine } from '../contracts/state-machine.ts'
 import { beginSnapshot } from './begin-snapshot.ts'
-import type { StateMachine } from './state-machine.ts'
 
 export const RETURNS_PROMISES: string =
   'apply returned an array with promises, which the node does not await, so commands can overlap ' +

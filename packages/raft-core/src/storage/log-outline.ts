@@ -1,4 +1,11 @@
-import { checkArray, checkBytes, checkInteger, checkObject, checkString } from '../checks.ts'
+import {
+  checkArray,
+  checkBytes,
+  checkInteger,
+  checkObject,
+  checkString,
+} from '../arguments/checks.ts'
+import type { AppendBatch, Stored } from '../contracts/storage.ts'
 import { RaftError } from '../errors.ts'
 import {
   type Entry,
@@ -8,7 +15,6 @@ import {
   type Term,
   type TermRun,
 } from '../types.ts'
-import type { AppendBatch, Stored } from './storage.ts'
 
 /** The fields of {@link Stored} that are derived from the log. */
 export type StoredLog = Pick<Stored, 'compacted' | 'lastIndex' | 'termRuns' | 'memberships'>

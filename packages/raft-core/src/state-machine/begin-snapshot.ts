@@ -1,7 +1,7 @@
-import { wrongType } from '../checks.ts'
-import { recognizeCopies } from '../package-instances.ts'
-import { isBytes } from '../type-of.ts'
-import type { StateMachine } from './state-machine.ts'
+import { wrongType } from '../arguments/checks.ts'
+import { isBytes } from '../arguments/type-of.ts'
+import type { StateMachine } from '../contracts/state-machine.ts'
+import { recognizeCopies } from '../platform/package-instances.ts'
 
 /** `snapshot` returned the wrong type. Unlike a failed read, this is never temporary. */
 export class SnapshotTypeError extends TypeError {
