@@ -1,5 +1,4 @@
 /** The bbolt file format, shared by the reader and the writer. Integers are little-endian. */
-import { checkBytes } from './arguments.ts'
 import { BoltFileError } from './error.ts'
 
 /** Page header: `id` u64, `flags` u16, `count` u16, `overflow` u32. */
@@ -78,13 +77,6 @@ export function writeMeta(bytes: Uint8Array, meta: Meta): void {
   view.setBigUint64(40, BigInt(meta.highWater), true)
   view.setBigUint64(48, BigInt(meta.transactionId), true)
   view.setBigUint64(CHECKED_BYTES, checksum(bytes.subarray(0, CHECKED_BYTES)), true)
-}
-
-/** Checks the first bytes of a file for bbolt's magic number. Does not detect corruption. */
-export function isBoltFile(start: Uint8Array): boolean {
-  checkBytes('start', start)
-  const end = PAGE_HEADER_BYTES + META_BYTES
-  return start.length >= end && viewOf(start).getUint32(PAGE_HEADER_BYTES, true) === MAGIC
 }
 
 /**

@@ -1,5 +1,4 @@
 import { expect, test } from 'vitest'
-import { isBoltFile } from '../src/format.ts'
 import { boltMeter, boltWriter, type BoltWriter, checkBolt, openBolt } from '../src/index.ts'
 import { readAll, sourceOf } from './memory-file.ts'
 
@@ -19,7 +18,6 @@ function writer({ inBucket } = { inBucket: true }): BoltWriter {
 test.each<[string, () => unknown]>([
   ['source must be an open file', () => openBolt('db' as never, { sizeBytes: 1 })],
   ['sizeBytes must be a number', () => checkBolt(sourceOf(one), undefined as never)],
-  ['start must be a Uint8Array', () => isBoltFile('db' as never)],
   ['pageSize must be a power of two', () => boltMeter({ pageSize: 5000 })],
   ['nameBytes must be a number', () => boltMeter().startBucket(one as never)],
   ['size must be the result of', () => boltWriter(boltMeter() as never)],

@@ -27,17 +27,6 @@ type TimeField<Row> = unknown extends Row
     }[keyof Row] &
       string
 
-/** An {@link IndexDeclaration} restricted to top-level fields. */
-export interface IndexOptions<Row = unknown> {
-  /**
-   * The indexed fields, in sort order. A row is indexed only if every field is a string, number or
-   * boolean, so rows with a missing or null field are excluded.
-   */
-  readonly on: readonly IndexableField<Row>[]
-  /** Enforces a unique constraint, checked at the end of each transaction. Default false. */
-  readonly unique?: boolean
-}
-
 /**
  * Removes the `readonly` modifiers from index declarations, so that the `on` tuple is assignable to
  * a mutable array type.
