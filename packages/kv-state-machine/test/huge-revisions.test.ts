@@ -14,7 +14,7 @@ test('garbage collection does not merge records that are 2^31 or more revisions 
   }
   await machine.defragment()
   expect(read(machine, 'a', 'z', { minModRevision: 3e9 }).kvs).toHaveLength(2)
-  for (const { columns, count } of (machine as unknown as KvMachine)['parts'].state.store.log
+  for (const { columns, count } of (machine as unknown as KvMachine)['parts'].state.mvcc.log
     .segments)
     expect(columns.main(count - 1) - columns.firstRevision).toBeLessThan(2 ** 31)
 })

@@ -87,7 +87,7 @@ test('a store on a slow disk behaves like the reference model', async () => {
       }
       const machine = await open(files, options)
       const sweep = { next: sequence, end: sequence, revision: -1 }
-      ;(machine as unknown as KvMachine)['parts'].state.store.loadKeys(
+      ;(machine as unknown as KvMachine)['parts'].state.mvcc.loadKeys(
         { numbering: 0, end: sequence, sweep, keyBytes: 0 },
         new Tree(),
         [],

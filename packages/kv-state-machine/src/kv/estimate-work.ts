@@ -1,7 +1,7 @@
 import type { KeyInterval, KvCommand, Operation, TxnRequest } from '../commands/types.ts'
 import { toBounds } from '../engine/key.ts'
 import { countNewest } from '../engine/mvcc/reading.ts'
-import type { Store } from '../engine/mvcc/store.ts'
+import type { MvccStore } from '../engine/mvcc/mvcc-store.ts'
 import { planNeedsDiskReads } from './range.ts'
 
 /**
@@ -9,11 +9,11 @@ import { planNeedsDiskReads } from './range.ts'
  * through. A command that visits a batch of keys may yield, so concurrent readers must be isolated
  * from its partial writes.
  */
-export function estimateWork(store: Store, command: KvCommand): number {
+export function estimateWork(mvcc: MvccStore, command: KvCommand): number {
   // Scanning the tombstones of deleted keys also takes time.
-  let otherKeys = store.entries - store.keyCount
+  let otherKeys = mvcc.entries - mvcc.keyCount
   const inRange = (interval: KeyInterval): number =>
-    interval.rangeEnd.length === 0 ? 1 : 1 + countNewest(store.root, toBounds(interval)) + otherKeys
+    interval.rangeEnd.length === 0 ? 1 : 1 + countNewest(mvcc.root, toBounds(interval)) + otherKeys
   const inOperation = (operation: Operation): number => {
     if (operation.type === 'txn') return 1 + inTxn(operation.request)
     if (readsMidway(operation)) return Infinity
@@ -26,7 +26,7 @@ export function estimateWork(store: Store, command: KvCommand): number {
     sum(compare, inRange) + sum(success, inOperation) + sum(failure, inOperation)
   if (command.type === 'delete-range') return inRange(command.request)
   if (command.type === 'txn') return inTxn(command.request)
-  return command.type === 'lease-revoke' ? store.leases.keysOf(command.request.id).size : 0
+  return command.type === 'lease-revoke' ? mvcc.leases.keysOf(command.request.id).size : 0
 }
 
 function sum<Item>(items: readonly Item[], estimate: (item: Item) => number): number {

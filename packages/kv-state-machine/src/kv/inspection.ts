@@ -4,7 +4,7 @@
 import { findNewest, scan } from '../engine/index/tree.ts'
 import { type Key, toKey } from '../engine/key.ts'
 import { endOfRevision, locate, type Located, newestBefore } from '../engine/log/change-log.ts'
-import type { KeysView } from '../engine/mvcc/store.ts'
+import type { KeysView } from '../engine/mvcc/mvcc-store.ts'
 import { isLive, NO_REF, type Ref } from '../engine/ref.ts'
 import { BATCH_SIZE } from '../tasks/batch-size.ts'
 import type { IoScheduler } from '../tasks/scheduler.ts'

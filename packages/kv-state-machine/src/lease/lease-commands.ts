@@ -1,6 +1,6 @@
 import { catchRejection, warnOfFailure } from '@coracle/raft-core/internal'
 import { failure } from '../commands/failure.ts'
-import type { Store } from '../engine/mvcc/store.ts'
+import type { MvccStore } from '../engine/mvcc/mvcc-store.ts'
 import { mapped, type Task } from '../tasks/task.ts'
 import type {
   KvFailure,
@@ -30,13 +30,13 @@ export interface LeaseObserver {
 }
 
 export function grantLease(
-  store: Store,
+  mvcc: MvccStore,
   { id, ttl }: LeaseGrantRequest,
   observer: LeaseObserver,
 ): LeaseGrantResult | KvFailure {
-  if (store.leases.has(id)) return failure('LEASE_EXISTS')
-  observer.renewed(store.leases.grant(id, ttl), true)
-  return { type: 'lease-grant', revision: store.readRevision }
+  if (mvcc.leases.has(id)) return failure('LEASE_EXISTS')
+  observer.renewed(mvcc.leases.grant(id, ttl), true)
+  return { type: 'lease-grant', revision: mvcc.readRevision }
 }
 
 /**
@@ -44,49 +44,49 @@ export function grantLease(
  * incremented.
  */
 export function* revokeLease(
-  store: Store,
+  mvcc: MvccStore,
   { id, renewal }: LeaseRevokeRequest,
   observer: LeaseObserver,
 ): Task<LeaseRevokeResult | KvFailure> {
-  const lease = store.leases.get(id)
+  const lease = mvcc.leases.get(id)
   if (lease === null) return failure('LEASE_NOT_FOUND')
   if (renewal !== 0 && renewal !== lease.renewal) {
-    return { type: 'lease-revoke', revoked: false, revision: store.readRevision }
+    return { type: 'lease-revoke', revoked: false, revision: mvcc.readRevision }
   }
-  const keys = yield* store.leases.keysInOrder(id)
-  yield* mapped(keys, (key) => store.delete(key))
-  store.counts.deletes += keys.length
-  store.leases.remove(id)
+  const keys = yield* mvcc.leases.keysInOrder(id)
+  yield* mapped(keys, (key) => mvcc.delete(key))
+  mvcc.counts.deletes += keys.length
+  mvcc.leases.remove(id)
   observer.ended(id)
-  return { type: 'lease-revoke', revoked: true, revision: store.readRevision }
+  return { type: 'lease-revoke', revoked: true, revision: mvcc.readRevision }
 }
 
 export function renewLeases(
-  store: Store,
+  mvcc: MvccStore,
   { ids }: LeaseRenewRequest,
   observer: LeaseObserver,
 ): LeaseRenewResult {
   const ttls = ids.map((id) => {
-    const lease = store.leases.renew(id)
+    const lease = mvcc.leases.renew(id)
     if (lease === null) return 0
     observer.renewed(lease, false)
     return lease.ttl
   })
-  return { type: 'lease-renew', ttls, revision: store.readRevision }
+  return { type: 'lease-renew', ttls, revision: mvcc.readRevision }
 }
 
 export function checkpointLeases(
-  store: Store,
+  mvcc: MvccStore,
   { checkpoints }: LeaseCheckpointRequest,
   observer: LeaseObserver,
 ): LeaseCheckpointResult {
   for (const { id, renewal, remainingTtl } of checkpoints) {
-    const lease = store.leases.get(id)
+    const lease = mvcc.leases.get(id)
     if (lease === null || lease.renewal !== renewal) continue
-    const changed = store.leases.checkpoint(lease, remainingTtl)
+    const changed = mvcc.leases.checkpoint(lease, remainingTtl)
     if (changed !== lease) observer.checkpointed(changed)
   }
-  return { type: 'lease-checkpoint', revision: store.readRevision }
+  return { type: 'lease-checkpoint', revision: mvcc.readRevision }
 }
 
 /** Notifies all current subscribers. */

@@ -83,7 +83,7 @@ export class DurableSnapshots {
         ? encodeFullSnapshot(newest, run.scheduler)
         : sendCheckpoint(newest, base, run.scheduler))
       const pace = new JobThrottler(
-        this.#state.store.counts,
+        this.#state.mvcc.counts,
         this.#throttle,
         TRANSFER_THROUGHPUT_RATIO,
       )
@@ -97,7 +97,7 @@ export class DurableSnapshots {
   async #write(meta: SnapshotMeta, chunks: AsyncIterable<Uint8Array>, run: Run): Promise<void> {
     const checkpoints = this.#checkpoints
     const received = await this.#state
-      .load((store) => receiveSnapshot(chunks, { store, checkpoints, run }))
+      .load((mvcc) => receiveSnapshot(chunks, { mvcc, checkpoints, run }))
       .catch(async (error: unknown) => {
         // Delete partial files so that retries do not fill the disk.
         await this.#removeUnused(run)
@@ -117,7 +117,7 @@ export class DurableSnapshots {
   }
 
   #removeUnused(run: Run): Promise<void> {
-    return this.#checkpoints.removeUnused(() => this.#state.store.freezeLog(), run)
+    return this.#checkpoints.removeUnused(() => this.#state.mvcc.freezeLog(), run)
   }
 }
 

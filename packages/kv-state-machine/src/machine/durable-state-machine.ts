@@ -117,7 +117,7 @@ export function durableKvStateMachine(
         if (fault.error instanceof StorageError) onCorruption(fault.error)
       } else if (onFault === undefined) disk.warnings.fault(fault)
     }),
-    isCompacted: (sequence): boolean => parts.state.store.isCompacted(sequence),
+    isCompacted: (sequence): boolean => parts.state.mvcc.isCompacted(sequence),
   })
   const checkpoints = new Checkpoints(disk, { cacheBytes, fileBytes }, KV_STATE_CODEC)
   const parts = createParts(options as DurableKvStateMachineOptions, checkpoints)
@@ -160,7 +160,7 @@ class DurableKvMachine extends KvMachine implements DurableKvStateMachine {
   }
 
   override get size(): number {
-    return super.size + this.#checkpoints.unusedBytes(this.parts.state.store.log)
+    return super.size + this.#checkpoints.unusedBytes(this.parts.state.mvcc.log)
   }
 
   override apply(commands: readonly Command[]): readonly KvResult[] {

@@ -1,6 +1,6 @@
 import { AuthStore } from '../auth/auth-store.ts'
 import { type ClusterState, EMPTY_CLUSTER } from '../cluster/cluster-state.ts'
-import type { Store } from '../engine/mvcc/store.ts'
+import type { MvccStore } from '../engine/mvcc/mvcc-store.ts'
 import type { KvState } from '../snapshot/snapshot-codec.ts'
 
 /**
@@ -11,13 +11,13 @@ export class StateHolder {
   #current: KvState
   #commandInProgress: Promise<void> | null = null
   /** Creates a store that a snapshot can be loaded into. */
-  readonly emptyStore: () => Store
+  readonly emptyStore: () => MvccStore
   readonly #onReplaced: () => void
 
-  constructor(emptyStore: () => Store, onReplaced: () => void) {
+  constructor(emptyStore: () => MvccStore, onReplaced: () => void) {
     this.emptyStore = emptyStore
     this.#onReplaced = onReplaced
-    this.#current = { store: emptyStore(), cluster: EMPTY_CLUSTER, auth: new AuthStore() }
+    this.#current = { mvcc: emptyStore(), cluster: EMPTY_CLUSTER, auth: new AuthStore() }
   }
 
   /** The current state. Its store has uncommitted changes while a command is in progress. */
@@ -25,8 +25,8 @@ export class StateHolder {
     return this.#current
   }
 
-  get store(): Store {
-    return this.#current.store
+  get mvcc(): MvccStore {
+    return this.#current.mvcc
   }
 
   get auth(): AuthStore {
@@ -60,8 +60,8 @@ export class StateHolder {
   }
 
   /** Loads a snapshot into a new store. The current state keeps serving requests. */
-  async load(read: (store: Store) => Promise<KvState>): Promise<KvState> {
-    const { counts } = this.store
+  async load(read: (mvcc: MvccStore) => Promise<KvState>): Promise<KvState> {
+    const { counts } = this.mvcc
     counts.isRestoring = true
     try {
       return await read(this.emptyStore())

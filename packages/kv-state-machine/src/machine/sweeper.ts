@@ -35,7 +35,7 @@ export class Sweeper {
    * because the work could then not be divided into time slices.
    */
   start(): void {
-    if (this.#isRunning || !this.#state.store.isSweeping) return
+    if (this.#isRunning || !this.#state.mvcc.isSweeping) return
     const scheduler = this.#parts.schedulers.background
     if (scheduler !== synchronous) this.#run(scheduler).catch(this.#parts.onBackgroundError)
   }
@@ -48,7 +48,7 @@ export class Sweeper {
   /** Finishes the pending compaction work. Commands can run between batches. */
   async finish(run: Partial<Run> = {}): Promise<void> {
     const { scheduler = this.#parts.schedulers.background, signal } = run
-    while (this.#state.store.isSweeping) {
+    while (this.#state.mvcc.isSweeping) {
       await (this.#state.commandInProgress ?? scheduler.run(pause()))
       await scheduler.run(this.#sweep(signal))
     }
@@ -59,7 +59,7 @@ export class Sweeper {
     this.#isRunning = true
     try {
       // Check again, because another compaction can begin before this function resumes.
-      while (this.#state.store.isSweeping) await this.finish({ scheduler, signal })
+      while (this.#state.mvcc.isSweeping) await this.finish({ scheduler, signal })
     } catch (error) {
       if (error !== signal.reason) throw error
     } finally {
@@ -69,9 +69,9 @@ export class Sweeper {
 
   *#sweep(signal: AbortSignal | undefined): Task<void> {
     const state = this.#state
-    for (; state.store.isSweeping && state.commandInProgress === null; yield) {
+    for (; state.mvcc.isSweeping && state.commandInProgress === null; yield) {
       signal?.throwIfAborted()
-      state.store.sweepSome(SWEEPS_PER_BATCH)
+      state.mvcc.sweepSome(SWEEPS_PER_BATCH)
       this.#parts.reads.expireOldest()
     }
   }

@@ -8,7 +8,7 @@ import { failure } from '../commands/failure.ts'
 import type { KvResult, LeaseGrantRequest } from '../commands/types.ts'
 import { inOrder } from '../engine/index/leases.ts'
 import { toKey } from '../engine/key.ts'
-import type { Store } from '../engine/mvcc/store.ts'
+import type { MvccStore } from '../engine/mvcc/mvcc-store.ts'
 import { type LeaseObserver, renewLeases } from '../lease/lease-commands.ts'
 import { forEach, type IoTask, type Task } from '../tasks/task.ts'
 import {
@@ -22,7 +22,7 @@ import { isLeaseHeld, migrationAt, migrationRecords } from './migration-state.ts
 
 /** The state machine interface used by migration commands. */
 export interface MigratingMachine {
-  readonly store: Store
+  readonly mvcc: MvccStore
   readonly leaseObserver: LeaseObserver
   cluster(): ClusterState
   setCluster(cluster: ClusterState): void
@@ -35,7 +35,7 @@ export function* applyMigration(
   command: LoggedCommand | null,
 ): IoTask<KvResult> {
   if (command === null) return failure('UNKNOWN_COMMAND')
-  const migration = migrationAt(machine.cluster().records, machine.store.revision)
+  const migration = migrationAt(machine.cluster().records, machine.mvcc.revision)
   switch (command.type) {
     case 'transition':
       return yield* transition(machine, migration, command)
@@ -51,14 +51,14 @@ function* transition(
   before: Migration,
   { phase, epoch, revision, source, sourceUrls }: MigrationTransition,
 ): IoTask<KvResult> {
-  const { store, leaseObserver } = machine
-  const isCurrent = epoch === before.epoch && (revision === 0 || revision === store.revision)
-  if (!isCurrent) return toTxnResult(store, false)
-  const copiedRenewal = store.leases.nextRenewal()
+  const { mvcc, leaseObserver } = machine
+  const isCurrent = epoch === before.epoch && (revision === 0 || revision === mvcc.revision)
+  if (!isCurrent) return toTxnResult(mvcc, false)
+  const copiedRenewal = mvcc.leases.nextRenewal()
   const after = {
     phase,
     epoch: epoch + 1,
-    revision: store.revision,
+    revision: mvcc.revision,
     source,
     sourceUrls,
     copiedRenewal,
@@ -67,12 +67,12 @@ function* transition(
   // Renew the copied leases, because clients may have renewed them on the source cluster just
   // before it was shut down.
   if (phase === 'finished') {
-    const held = store.leases.byId.values().filter((lease) => isLeaseHeld(before, lease))
+    const held = mvcc.leases.byId.values().filter((lease) => isLeaseHeld(before, lease))
     yield* forEach(yield* inOrder(held), ({ id }) => {
-      renewLeases(store, { ids: [id] }, leaseObserver)
+      renewLeases(mvcc, { ids: [id] }, leaseObserver)
     })
   }
-  return toTxnResult(store, true)
+  return toTxnResult(mvcc, true)
 }
 
 /**
@@ -85,12 +85,12 @@ function* replay(
   migration: Migration,
   { granted, after, revisions, ended }: LoggedReplay,
 ): IoTask<KvResult> {
-  const { store } = machine
+  const { mvcc } = machine
   const isDue =
     revisions.length === 0
       ? migration.phase === 'following' || migration.phase === 'switched'
-      : migration.phase === 'following' && after === store.revision
-  if (!isDue) return toTxnResult(store, false)
+      : migration.phase === 'following' && after === mvcc.revision
+  if (!isDue) return toTxnResult(mvcc, false)
   yield* forEach(granted, (lease) => copyLease(machine, migration, lease))
   for (const [at, revision] of revisions.entries()) {
     const outcome = machine.apply(revision)
@@ -98,33 +98,33 @@ function* replay(
     if (result.type === 'failure') return result
     // Each source revision must advance the local revision by exactly one. Otherwise the clusters
     // have diverged, for example because a deleted key did not exist here.
-    if (store.revision !== after + at + 1) return toTxnResult(store, false)
+    if (mvcc.revision !== after + at + 1) return toTxnResult(mvcc, false)
     yield
   }
   yield* forEach(ended, (id) => removeLease(machine, migration, id))
-  return toTxnResult(store, true)
+  return toTxnResult(mvcc, true)
 }
 
 function copyLease(
-  { store, leaseObserver }: MigratingMachine,
+  { mvcc, leaseObserver }: MigratingMachine,
   migration: Migration,
   { id, ttl }: LeaseGrantRequest,
 ): void {
-  const known = store.leases.get(id)
+  const known = mvcc.leases.get(id)
   if (known !== null && !isLeaseHeld(migration, known)) return
   const renewal =
-    migration.phase === 'switched' ? migration.copiedRenewal : store.leases.nextRenewal()
-  leaseObserver.renewed(store.leases.grant(id, ttl, renewal), known === null)
+    migration.phase === 'switched' ? migration.copiedRenewal : mvcc.leases.nextRenewal()
+  leaseObserver.renewed(mvcc.leases.grant(id, ttl, renewal), known === null)
 }
 
 function removeLease(
-  { store, leaseObserver }: MigratingMachine,
+  { mvcc, leaseObserver }: MigratingMachine,
   migration: Migration,
   id: bigint,
 ): void {
-  const lease = store.leases.get(id)
-  if (lease === null || !isLeaseHeld(migration, lease) || store.leases.keysOf(id).size > 0) return
-  store.leases.remove(id)
+  const lease = mvcc.leases.get(id)
+  if (lease === null || !isLeaseHeld(migration, lease) || mvcc.leases.keysOf(id).size > 0) return
+  mvcc.leases.remove(id)
   leaseObserver.ended(id)
 }
 
@@ -137,12 +137,12 @@ function* addPart(machine: MigratingMachine, part: Part): IoTask<KvResult> {
   const waiting = machine.cluster().records.migrationParts
   const isContinued = index > 0 && waiting?.checksum === checksum && waiting.count === count
   const earlier = isContinued ? waiting.chunks : []
-  if (index !== earlier.length) return toTxnResult(machine.store, false)
+  if (index !== earlier.length) return toTxnResult(machine.mvcc, false)
   const chunks = [...earlier, toKey(part.bytes)]
   if (chunks.length < count) {
     const migrationParts = { checksum, count, chunks }
     machine.setCluster(setRecords(machine.cluster(), { migrationParts }))
-    return toTxnResult(machine.store, true)
+    return toTxnResult(machine.mvcc, true)
   }
   machine.setCluster(setRecords(machine.cluster(), { migrationParts: null }))
   return yield* applyMigration(machine, tryDecode(decodeMigrationCommand, yield* joined(chunks)))
@@ -158,6 +158,6 @@ function* joined(parts: readonly string[]): Task<Uint8Array> {
   return bytes
 }
 
-function toTxnResult({ revision }: Store, succeeded: boolean): KvResult {
+function toTxnResult({ revision }: MvccStore, succeeded: boolean): KvResult {
   return { type: 'txn', succeeded, results: [], revision }
 }

@@ -10,7 +10,7 @@ import {
   type StoredSnapshot,
 } from '@coracle/raft-core'
 import { checkMethods, checkObject } from '@coracle/raft-core/checks'
-import { Store } from '../engine/mvcc/store.ts'
+import { MvccStore } from '../engine/mvcc/mvcc-store.ts'
 import type { DurableKvStateMachine } from '../machine/durable-state-machine.ts'
 import type { KvContents } from '../snapshot/contents.ts'
 import { toContents, freezeState } from '../snapshot/frozen-state.ts'
@@ -143,7 +143,7 @@ async function* encodeSalvaged(
   verification: Verification,
   placeholders: readonly Placeholder[],
 ): AsyncGenerator<Uint8Array, void, undefined> {
-  const empty = new Store({ atOnce: 0, perCommand: 1 })
+  const empty = new MvccStore({ atOnce: 0, perCommand: 1 })
   const rest = freezeState(await readSnapshot([verification.checkpoint.rest], empty, synchronous))
   const contents = {
     ...toContents(rest, synchronous),

@@ -1,7 +1,7 @@
 import { fetchRecords } from '../engine/log/fetch.ts'
 import { RecordList } from '../engine/log/record-list.ts'
 import { pairOfChange, readSub } from '../engine/log/record.ts'
-import type { HistoryView } from '../engine/mvcc/store.ts'
+import type { HistoryView } from '../engine/mvcc/mvcc-store.ts'
 import { removedBy } from '../engine/mvcc/superseded.ts'
 import { isLive } from '../engine/ref.ts'
 import type { IoScheduler } from '../tasks/scheduler.ts'

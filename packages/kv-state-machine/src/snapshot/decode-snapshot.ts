@@ -2,7 +2,7 @@
 import { BytePool } from '../bytes/byte-pool.ts'
 import { toBytes } from '../engine/key.ts'
 import type { Change } from '../engine/log/record.ts'
-import { Store } from '../engine/mvcc/store.ts'
+import { MvccStore } from '../engine/mvcc/mvcc-store.ts'
 import { synchronous } from '../tasks/scheduler.ts'
 import { finish } from '../tasks/task.ts'
 import type { KvChange, KvContents } from './contents.ts'
@@ -30,7 +30,7 @@ function startDecoding(chunks: AsyncIterable<Uint8Array>): {
 } {
   const pool = new BytePool()
   const batch: KvChange[] = []
-  const loader = new Loader(new Store({ atOnce: 0, perCommand: 0 }), {
+  const loader = new Loader(new MvccStore({ atOnce: 0, perCommand: 0 }), {
     load(change) {
       batch.push(toKvChange(change, pool))
     },

@@ -2,7 +2,7 @@ import type { ClusterState } from '../cluster/cluster-state.ts'
 import type { AuthState, KeptToken } from '../commands/auth-types.ts'
 import type { StateCodec } from '../engine/checkpoint/state-codec.ts'
 import { inOrder } from '../engine/index/leases.ts'
-import type { StoreView } from '../engine/mvcc/store.ts'
+import type { MvccView } from '../engine/mvcc/mvcc-store.ts'
 import type { IoScheduler } from '../tasks/scheduler.ts'
 import { streamChanges } from './changes.ts'
 import type { KvContents } from './contents.ts'
@@ -10,7 +10,7 @@ import { type KvState, readSnapshot, writeSnapshot } from './snapshot-codec.ts'
 
 /** An immutable view of the entire state. */
 export interface FrozenState {
-  readonly view: StoreView
+  readonly view: MvccView
   readonly cluster: ClusterState
   readonly auth: AuthState
   readonly tokens: readonly KeptToken[]
@@ -18,8 +18,8 @@ export interface FrozenState {
 
 /** Freezes the state. `view` can be an earlier view of its store. */
 export function freezeState(
-  { store, cluster, auth }: KvState,
-  view: StoreView = store.freeze(),
+  { mvcc, cluster, auth }: KvState,
+  view: MvccView = mvcc.freeze(),
 ): FrozenState {
   return { view, cluster, auth: auth.freeze(), tokens: auth.tokens.all() }
 }

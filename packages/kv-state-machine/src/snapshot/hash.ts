@@ -8,7 +8,7 @@ import { fetchRecords } from '../engine/log/fetch.ts'
 import { RecordList } from '../engine/log/record-list.ts'
 import { encodedPair, readSub } from '../engine/log/record.ts'
 import type { Segment } from '../engine/log/segment.ts'
-import type { HistoryView, StoreView } from '../engine/mvcc/store.ts'
+import type { HistoryView, MvccView } from '../engine/mvcc/mvcc-store.ts'
 import { removedBy } from '../engine/mvcc/superseded.ts'
 import type { Sequence } from '../engine/ref.ts'
 import { type IoTask, mapped, type Task } from '../tasks/task.ts'
@@ -149,11 +149,7 @@ function* hashLog(
 }
 
 /** Hashes the entire replicated state, including uncompacted history. */
-export function* hashStore(
-  view: StoreView,
-  cluster: ClusterState,
-  auth: AuthState,
-): IoTask<number> {
+export function* hashStore(view: MvccView, cluster: ClusterState, auth: AuthState): IoTask<number> {
   const { revision, compactRevision } = view
   const { hash } = yield* hashLog(view, { to: endOfRevision(view.log, revision) })
   const { renewals } = view.leases

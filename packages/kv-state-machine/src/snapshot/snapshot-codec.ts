@@ -26,7 +26,7 @@ import {
 import type { Alarm, Lease, MemberAttributes } from '../commands/types.ts'
 import { toKey } from '../engine/key.ts'
 import type { Change } from '../engine/log/record.ts'
-import type { Store } from '../engine/mvcc/store.ts'
+import type { MvccStore } from '../engine/mvcc/mvcc-store.ts'
 import { migrationRecords, NO_MIGRATION } from '../migration/migration-state.ts'
 import { type IoScheduler, synchronous } from '../tasks/scheduler.ts'
 import { pause, type Task } from '../tasks/task.ts'
@@ -62,7 +62,7 @@ const HAS_LEASE = 8
 
 /** The entire replicated state. Restoring a snapshot replaces it as a whole. */
 export interface KvState {
-  readonly store: Store
+  readonly mvcc: MvccStore
   readonly cluster: ClusterState
   readonly auth: AuthStore
 }
@@ -197,10 +197,10 @@ export async function* writeSnapshot(
 /** Loads a snapshot into a new store. Rejects with a CodecError if it is incomplete or corrupt. */
 export async function readSnapshot(
   chunks: AsyncIterable<Uint8Array> | Iterable<Uint8Array>,
-  store: Store,
+  mvcc: MvccStore,
   scheduler: IoScheduler,
 ): Promise<KvState> {
-  const loader = new Loader(store)
+  const loader = new Loader(mvcc)
   for await (const chunk of chunks) await scheduler.run(loader.take(chunk))
   return loader.finish()
 }
@@ -297,12 +297,12 @@ export class Loader {
   #order: ChangeOrder | null = null
   #count = 0
   #ended = false
-  readonly #store: Store
-  readonly #history: Pick<Store, 'load'>
+  readonly #mvcc: MvccStore
+  readonly #history: Pick<MvccStore, 'load'>
 
   /** If `history` is given, it receives the decoded changes instead of `store`. */
-  constructor(store: Store, history: Pick<Store, 'load'> = store) {
-    this.#store = store
+  constructor(mvcc: MvccStore, history: Pick<MvccStore, 'load'> = mvcc) {
+    this.#mvcc = mvcc
     this.#history = history
   }
 
@@ -377,12 +377,12 @@ export class Loader {
     const members = Array.from({ length: reader.count(12) }, () => readMember(reader))
     const renewals = reader.u64()
     reader.end()
-    this.#store.leases.loadAt(renewals)
-    this.#store.loadAt({ revision, compactRevision })
+    this.#mvcc.leases.loadAt(renewals)
+    this.#mvcc.loadAt({ revision, compactRevision })
     this.#order = new ChangeOrder(revision)
     this.#encodedTokens = members.filter(isToken)
     const cluster = decodeMembers(members.filter((member) => !isToken(member)))
-    this.#state = { store: this.#store, cluster, auth: new AuthStore() }
+    this.#state = { mvcc: this.#mvcc, cluster, auth: new AuthStore() }
   }
 
   #takeCluster(reader: Reader, state: KvState): void {
@@ -398,9 +398,9 @@ export class Loader {
     this.#state = { ...state, cluster: { ...state.cluster, alarms, downgradeTarget } }
   }
 
-  #takeLeases(reader: Reader, { store }: KvState): void {
+  #takeLeases(reader: Reader, { mvcc }: KvState): void {
     while (reader.remaining > 0) {
-      store.leases.load(readLeaseState(reader))
+      mvcc.leases.load(readLeaseState(reader))
       this.#count += 1
     }
   }
@@ -420,7 +420,7 @@ export class Loader {
     reader.end()
     auth.checkLoaded()
     auth.tokens.keep(decodeTokens(this.#encodedTokens, auth.revision), 0)
-    this.#store.numbering = 1 + this.#blockChecksum
+    this.#mvcc.numbering = 1 + this.#blockChecksum
     this.#ended = true
   }
 }

@@ -6,7 +6,7 @@ import { fetchRecords } from '../engine/log/fetch.ts'
 import { RecordList } from '../engine/log/record-list.ts'
 import { pairOfChange, readKey, readPair } from '../engine/log/record.ts'
 import type { Segment } from '../engine/log/segment.ts'
-import type { Store } from '../engine/mvcc/store.ts'
+import type { MvccStore } from '../engine/mvcc/mvcc-store.ts'
 import { isLive, NO_REF, type Sequence, toSequence } from '../engine/ref.ts'
 import { BATCH_SIZE } from '../tasks/batch-size.ts'
 import type { IoTask } from '../tasks/task.ts'
@@ -54,17 +54,17 @@ export class HistoryWindow extends RecordList {
 }
 
 /** Selects the next batch of changes for all keys, by scanning the change log. */
-export function planAll(store: Store, span: Span): HistoryWindow {
+export function planAll(mvcc: MvccStore, span: Span): HistoryWindow {
   const window = new HistoryWindow(span)
-  forEachChange(store.log, span, (segment, slot) => window.offer(segment, slot))
+  forEachChange(mvcc.log, span, (segment, slot) => window.offer(segment, slot))
   return window
 }
 
 /** Selects the next batch of changes to a single key. Finding each change takes O(log n) time. */
-export function planKey(store: Store, key: Key, span: Span): HistoryWindow {
+export function planKey(mvcc: MvccStore, key: Key, span: Span): HistoryWindow {
   const window = new HistoryWindow(span)
   for (let next = span.from; ;) {
-    const found = store.oldestChange(key, next)
+    const found = mvcc.oldestChange(key, next)
     if (found === null) return window
     const sequence = found.segment.sequenceAt(found.slot)
     if (sequence >= span.to || !window.offer(found.segment, found.slot)) return window
@@ -78,16 +78,16 @@ export function planKey(store: Store, key: Key, span: Span): HistoryWindow {
  * entries were visited.
  */
 export function planInterval(
-  store: Store,
+  mvcc: MvccStore,
   bounds: Bounds,
   span: Span,
 ): { readonly window: HistoryWindow | null; readonly steps: number } {
   const changes: Located[] = []
   let steps = 0
-  const isQuiet = scan(store.root, bounds, (page, slot) => {
-    let ref = newestBefore(store.log, page.ref(slot), span.to)
+  const isQuiet = scan(mvcc.root, bounds, (page, slot) => {
+    let ref = newestBefore(mvcc.log, page.ref(slot), span.to)
     while (++steps < BATCH_SIZE && toSequence(ref) >= span.from) {
-      const found = store.locate(ref)
+      const found = mvcc.locate(ref)
       // The record may have been compacted. This happens when a transaction wrote the same key
       // twice at exactly the compacted revision.
       if (found === null) break
@@ -118,7 +118,7 @@ export interface FetchedChange {
  * The batch is truncated if the previous values exceed the size limit.
  */
 export function* fetchChanges(
-  store: Store,
+  mvcc: MvccStore,
   window: HistoryWindow,
   wantsPrevious: (key: Key) => boolean,
 ): IoTask<FetchedChange[]> {
@@ -141,7 +141,7 @@ export function* fetchChanges(
       previous: null,
     }
     changes.push(change)
-    const previous = wantsPrevious(change.key) ? locatePrevious(store, segment, slot) : null
+    const previous = wantsPrevious(change.key) ? locatePrevious(mvcc, segment, slot) : null
     if (previous === null) continue
     replaced.add(previous.segment, previous.slot)
     replacing.push(change)
@@ -167,13 +167,13 @@ export function toEvent(
  * Finds the key's version at the previous revision, skipping earlier changes within the same
  * revision.
  */
-function locatePrevious(store: Store, segment: Segment, slot: number): Located | null {
+function locatePrevious(mvcc: MvccStore, segment: Segment, slot: number): Located | null {
   const main = segment.main(slot)
   // Ignore compacted versions even if they are still stored, so that the result does not depend on
   // this member's compaction progress.
-  if (main - 1 < store.compactRevision) return null
+  if (main - 1 < mvcc.compactRevision) return null
   for (let ref = segment.previous(slot); ref !== NO_REF;) {
-    const found = store.locate(ref)
+    const found = mvcc.locate(ref)
     if (found === null) return null
     if (found.segment.main(found.slot) < main) return isLive(ref) ? found : null
     ref = found.segment.previous(found.slot)

@@ -1,5 +1,5 @@
 import { assert } from '@coracle/raft-core/internal'
-import type { Store } from '../engine/mvcc/store.ts'
+import type { MvccStore } from '../engine/mvcc/mvcc-store.ts'
 import type { IoTask } from '../tasks/task.ts'
 import {
   fetchChanges,
@@ -25,7 +25,7 @@ export interface ReplayLimits {
 
 /** The parts of `WatchHub` that history replay needs. */
 export interface Published {
-  readonly store: Store
+  readonly mvcc: MvccStore
   /** The last revision delivered to up-to-date watchers. */
   readonly published: number
   /**
@@ -124,17 +124,17 @@ export class Replay implements TaskSource {
    */
   *#serve(watch: Watch, maxChanges: number): IoTask<number> {
     assert(watch.isReading, 'only unsynced, unpaused watchers replay history')
-    const { store, published } = this.#hub
+    const { mvcc, published } = this.#hub
     // As in etcd, a watch may start exactly at the compacted revision.
-    if (watch.next < store.compactRevision) {
-      watch.failAsCompacted(store.compactRevision)
+    if (watch.next < mvcc.compactRevision) {
+      watch.failAsCompacted(mvcc.compactRevision)
       return 0
     }
     const { bounds, members } = watch.group
-    const from = store.endOfRevision(watch.next - 1)
+    const from = mvcc.endOfRevision(watch.next - 1)
     const span = {
       from,
-      to: store.endOfRevision(published),
+      to: mvcc.endOfRevision(published),
       maxChanges,
       maxBytes: this.#pace.batchBytes,
     }
@@ -144,11 +144,11 @@ export class Replay implements TaskSource {
       const readers = [...this.#scanners].filter(
         (each) => each.isReading && each.next >= watch.next,
       )
-      return yield* this.#read(watch, new ReplayBatch(readers), planAll(store, span))
+      return yield* this.#read(watch, new ReplayBatch(readers), planAll(mvcc, span))
     }
     const { window, steps } = bounds.single
-      ? { window: planKey(store, bounds.from, span), steps: 0 }
-      : planInterval(store, bounds, span)
+      ? { window: planKey(mvcc, bounds.from, span), steps: 0 }
+      : planInterval(mvcc, bounds, span)
     const cost = Math.floor(steps / STEPS_PER_CHANGE)
     if (window !== null) return cost + (yield* this.#read(watch, new ReplayBatch([watch]), window))
     // The range is too expensive for index lookups, so switch its watchers to log scanning.
@@ -162,20 +162,20 @@ export class Replay implements TaskSource {
    * budget.
    */
   *#read(leader: Watch, batch: ReplayBatch, first: HistoryWindow): IoTask<number> {
-    const { store } = this.#hub
-    const { compactRevision } = store
+    const { mvcc } = this.#hub
+    const { compactRevision } = mvcc
     const { changesPerTurn, batchBytes } = this.#pace
     // Discard the batch if a compaction happens while it is being read. Otherwise, some events of a
     // revision could include `prevKv` while others do not.
     const isValid = (): boolean =>
-      this.#hub.store === store && store.compactRevision === compactRevision && !leader.isEnded
+      this.#hub.mvcc === mvcc && mvcc.compactRevision === compactRevision && !leader.isEnded
     // The last revision that this batch covers. It is the latest published revision, unless the
     // batch is truncated below.
     let revision = this.#hub.published
     for (let window = first; window.length > 0;) {
       let changes: FetchedChange[]
       try {
-        changes = yield* fetchChanges(store, window, (key) => isValid() && batch.wantsPrevious(key))
+        changes = yield* fetchChanges(mvcc, window, (key) => isValid() && batch.wantsPrevious(key))
       } catch (error) {
         if (isValid()) leader.fail(error)
         return changesPerTurn
@@ -187,7 +187,7 @@ export class Replay implements TaskSource {
       // revision boundaries.
       const last = changes[count - 1] as FetchedChange
       revision = last.main
-      const rest = { from: last.sequence + 1, to: store.endOfRevision(revision) }
+      const rest = { from: last.sequence + 1, to: mvcc.endOfRevision(revision) }
       if (rest.from >= rest.to) break
       yield
       if (!isValid()) return changesPerTurn
@@ -209,10 +209,10 @@ export class Replay implements TaskSource {
   }
 
   #planRest(leader: Watch, span: Span): HistoryWindow {
-    const { store } = this.#hub
+    const { mvcc } = this.#hub
     const { bounds } = leader.group
-    if (bounds.single) return planKey(store, bounds.from, span)
-    const own = this.#scanners.has(leader) ? null : planInterval(store, bounds, span).window
-    return own ?? planAll(store, span)
+    if (bounds.single) return planKey(mvcc, bounds.from, span)
+    const own = this.#scanners.has(leader) ? null : planInterval(mvcc, bounds, span).window
+    return own ?? planAll(mvcc, span)
   }
 }

@@ -1,6 +1,6 @@
 import { assert } from '@coracle/raft-core/internal'
 import { FETCH_BYTES } from '../engine/log/record-list.ts'
-import type { Store } from '../engine/mvcc/store.ts'
+import type { MvccStore } from '../engine/mvcc/mvcc-store.ts'
 import type { Sequence } from '../engine/ref.ts'
 import { BATCH_SIZE } from '../tasks/batch-size.ts'
 import { finish, type IoTask, type Task } from '../tasks/task.ts'
@@ -53,7 +53,7 @@ export class WatchHub implements Hub, Published, TaskSource {
    * keep working after that stream closes.
    */
   #schedule: WatchStreamOptions['schedule'] = () => {}
-  #store: Store
+  #mvcc: MvccStore
   /** The last revision delivered to up-to-date watchers. */
   #published: number
   /**
@@ -75,13 +75,13 @@ export class WatchHub implements Hub, Published, TaskSource {
   #isDelayed = false
   #isPublishing = false
 
-  constructor(store: Store, pace: ReplayLimits) {
-    this.#store = store
+  constructor(mvcc: MvccStore, pace: ReplayLimits) {
+    this.#mvcc = mvcc
     this.#pace = pace
-    this.#published = store.revision
-    this.#collecting = store.revision
-    this.#position = store.end
-    this.#compacted = store.compactRevision
+    this.#published = mvcc.revision
+    this.#collecting = mvcc.revision
+    this.#position = mvcc.end
+    this.#compacted = mvcc.compactRevision
     const schedule = (turn: () => void): void => {
       this.#schedule = this.#streams.next()?.schedule ?? this.#schedule
       this.#schedule(turn)
@@ -91,8 +91,8 @@ export class WatchHub implements Hub, Published, TaskSource {
     this.#publishing = new TaskRunner(this, schedule)
   }
 
-  get store(): Store {
-    return this.#store
+  get mvcc(): MvccStore {
+    return this.#mvcc
   }
 
   get published(): number {
@@ -104,7 +104,7 @@ export class WatchHub implements Hub, Published, TaskSource {
   }
 
   get hasWork(): boolean {
-    return this.#published < this.#store.revision
+    return this.#published < this.#mvcc.revision
   }
 
   openStream(options: WatchStreamOptions): WatchStream {
@@ -121,13 +121,13 @@ export class WatchHub implements Hub, Published, TaskSource {
   }
 
   get bookmark(): number | null {
-    const isCurrent = this.#published === this.#store.revision && !this.#isPublishing
+    const isCurrent = this.#published === this.#mvcc.revision && !this.#isPublishing
     return isCurrent ? this.#published : null
   }
 
   deferBookmark(stream: Stream, listener: (revision: number) => void): void {
     if (this.hasWork && stream.watches.size > 0)
-      this.#bookmarkRequests.add(stream, this.#store.revision, listener)
+      this.#bookmarkRequests.add(stream, this.#mvcc.revision, listener)
   }
 
   /** Delivers the last command's events to watchers. Called after each command. */
@@ -144,7 +144,7 @@ export class WatchHub implements Hub, Published, TaskSource {
   *publishInBatches(): Task<void> {
     if (this.#groups.size === 0) return
     const runner = this.#publishing
-    if (this.#store.revision === this.#published + 1) {
+    if (this.#mvcc.revision === this.#published + 1) {
       // Pause background delivery while this loop runs. Otherwise, watchers could receive events
       // before the write is visible to readers.
       runner.isSuspended = true
@@ -173,14 +173,14 @@ export class WatchHub implements Hub, Published, TaskSource {
    * Switches to a store restored from a snapshot. Revisions that exist in both stores must be
    * identical.
    */
-  replaceStore(store: Store): void {
+  replaceStore(mvcc: MvccStore): void {
     const published = this.#published
     this.#discardCollected()
     this.#isDelayed = false
-    this.#store = store
+    this.#mvcc = mvcc
     if (this.#groups.size === 0) return this.#skip()
     // Avoid redelivering events if the restored store is at an older revision.
-    if (store.revision < published) this.#rewind(published)
+    if (mvcc.revision < published) this.#rewind(published)
     this.#restartCollecting()
     this.#publishing.wake()
     this.#replaying.wake()
@@ -195,11 +195,11 @@ export class WatchHub implements Hub, Published, TaskSource {
     // By default, a watcher starts after the last revision visible to readers. A revision whose
     // events are still being delivered is not visible yet, so the new watcher must receive those
     // events.
-    const seen = this.#publishing.isSuspended ? this.#published : this.#store.revision
+    const seen = this.#publishing.isSuspended ? this.#published : this.#mvcc.revision
     watch.next = watch.start > 0 ? watch.start : seen + 1
     // Restart any read that is in flight. It began before this watcher existed, so it may not load
     // the previous values that the watcher needs.
-    if (watch.group.prevKv && watch.next <= this.#store.revision) this.#epoch += 1
+    if (watch.group.prevKv && watch.next <= this.#mvcc.revision) this.#epoch += 1
     // If live delivery has already reached the start revision, the watcher must catch up from
     // history to avoid missing events.
     if (watch.next <= this.#collecting) watch.fallBehind(watch.next)
@@ -225,17 +225,17 @@ export class WatchHub implements Hub, Published, TaskSource {
    */
   #skip(): void {
     this.#discardCollected()
-    this.#published = this.#store.revision
+    this.#published = this.#mvcc.revision
     this.#collecting = this.#published
-    this.#position = this.#store.end
+    this.#position = this.#mvcc.end
   }
 
   /** Discards the collected events and starts again at the first undelivered revision. */
   #restartCollecting(): void {
     this.#discardCollected()
     this.#collecting = this.#published
-    this.#position = this.#store.endOfRevision(this.#published)
-    this.#compacted = this.#store.compactRevision
+    this.#position = this.#mvcc.endOfRevision(this.#published)
+    this.#compacted = this.#mvcc.compactRevision
   }
 
   #discardCollected(): void {
@@ -248,7 +248,7 @@ export class WatchHub implements Hub, Published, TaskSource {
    * Handles a restore to an older revision. Watchers that are ahead wait for the store to catch up.
    */
   #rewind(published: number): void {
-    this.#published = this.#store.revision
+    this.#published = this.#mvcc.revision
     for (const stream of this.#streams) {
       for (const watch of stream.watches) {
         if (watch.isBehind && watch.next <= this.#published) continue
@@ -262,8 +262,8 @@ export class WatchHub implements Hub, Published, TaskSource {
    * as all of its events are collected.
    */
   *start(): IoTask<void> {
-    const store = this.#store
-    const { compactRevision, revision } = store
+    const mvcc = this.#mvcc
+    const { compactRevision, revision } = mvcc
     if (this.#published + 1 < compactRevision) return this.#leaveToReplay()
     // If a compaction happened, collect the current revision again. Otherwise, some of its events
     // could include `prevKv` while others do not.
@@ -273,13 +273,13 @@ export class WatchHub implements Hub, Published, TaskSource {
     const epoch = this.#epoch
     let from = this.#position
     const isValid = (): boolean =>
-      this.#epoch === epoch && this.#position === from && store.compactRevision === compactRevision
+      this.#epoch === epoch && this.#position === from && mvcc.compactRevision === compactRevision
     const maxChanges = Math.min(BATCH_SIZE, this.#pace.changesPerTurn)
-    const window = planAll(store, { from, to: store.end, maxChanges, maxBytes: FETCH_BYTES })
+    const window = planAll(mvcc, { from, to: mvcc.end, maxChanges, maxBytes: FETCH_BYTES })
     let changes: FetchedChange[]
     try {
       changes = yield* fetchChanges(
-        store,
+        mvcc,
         window,
         (key) => isValid() && this.#groups.withPrevKv.covers(key),
       )
@@ -304,7 +304,7 @@ export class WatchHub implements Hub, Published, TaskSource {
       cost += Math.max(this.#collect(change), 1) + this.deliveries - deliveries
     }
     if (!window.isTruncated) this.#deliver(revision)
-    else if (from >= store.endOfRevision(this.#collecting)) this.#deliver(this.#collecting)
+    else if (from >= mvcc.endOfRevision(this.#collecting)) this.#deliver(this.#collecting)
     this.#replaying.wake()
   }
 
@@ -388,7 +388,7 @@ export class WatchHub implements Hub, Published, TaskSource {
       }
     }
     this.#isPublishing = false
-    this.#bookmarkRequests.answer(revision, this.#store.revision)
+    this.#bookmarkRequests.answer(revision, this.#mvcc.revision)
   }
 }
 

@@ -11,7 +11,7 @@ import {
   writeSnapshotMeta,
 } from '@coracle/raft-core/internal'
 import { forEach, type Task } from '../../tasks/task.ts'
-import type { KeysInfo } from '../mvcc/store.ts'
+import type { KeysInfo } from '../mvcc/mvcc-store.ts'
 import { block, FILE_HEADER, readBlock } from '../files/blocks.ts'
 import type { FileInfo, StoredFile } from '../files/stored-file.ts'
 

@@ -13,11 +13,11 @@ import type { LogView } from '../log/change-log.ts'
 import { assertLog } from '../log/invariants.ts'
 import { Pins, type Unpin } from '../log/pins.ts'
 import type { Segment } from '../log/segment.ts'
-import { Store } from '../mvcc/store.ts'
+import { MvccStore } from '../mvcc/mvcc-store.ts'
 import { encodeCheckpoint, readCheckpointFile, type SegmentInfo } from './checkpoint-file.ts'
 import { type DiskSizes, findExtent, Flusher, listSlices } from './flusher.ts'
 import { openSegments } from './open-segments.ts'
-import type { EncodableState, HasStore, StateCodec } from './state-codec.ts'
+import type { EncodableState, HasMvcc, StateCodec } from './state-codec.ts'
 
 /** A checkpoint that has been persisted. */
 export interface StoredCheckpoint {
@@ -48,7 +48,7 @@ const COST_PER_SEGMENT = 1024
  * 3. A file is deleted only when it is not referenced by the latest durable checkpoint, the change
  *    log or any reader.
  */
-export class Checkpoints<State extends HasStore = HasStore> {
+export class Checkpoints<State extends HasMvcc = HasMvcc> {
   readonly codec: StateCodec<State>
   readonly sizes: DiskSizes
   readonly disk: Disk
@@ -77,7 +77,7 @@ export class Checkpoints<State extends HasStore = HasStore> {
   }
 
   /** Loads the latest checkpoint into an empty store. Returns null if there is no checkpoint. */
-  async open(store: Store, run: Run): Promise<State | null> {
+  async open(mvcc: MvccStore, run: Run): Promise<State | null> {
     const file = await this.#directory.open()
     // There is no checkpoint file, possibly because it was deleted by accident. Keep the data files
     // until the next checkpoint, so that an operator can still recover them.
@@ -88,16 +88,12 @@ export class Checkpoints<State extends HasStore = HasStore> {
     const { meta, rest, ...checkpoint } = await readCheckpointFile(file)
     const index = this.#directory.named(checkpoint.index)
     const files = checkpoint.files.map((info) => this.#directory.named(info))
-    const state = await this.codec.decode([rest], store, run.scheduler)
-    const segments = await openSegments(checkpoint, { files, revision: store.revision }, run)
-    store.loadKeys(
-      checkpoint.keys,
-      await readIndex(indexBlocks(index), store.leases, run),
-      segments,
-    )
+    const state = await this.codec.decode([rest], mvcc, run.scheduler)
+    const segments = await openSegments(checkpoint, { files, revision: mvcc.revision }, run)
+    mvcc.loadKeys(checkpoint.keys, await readIndex(indexBlocks(index), mvcc.leases, run), segments)
     this.#newest = { meta, state: this.codec.freeze(state), index, rest, files: [file, ...files] }
     // Delete unused files only after the checkpoint has loaded successfully.
-    await this.removeUnused(() => store.freezeLog(), run)
+    await this.removeUnused(() => mvcc.freezeLog(), run)
     return state
   }
 
@@ -108,13 +104,13 @@ export class Checkpoints<State extends HasStore = HasStore> {
    */
   async write(meta: SnapshotMeta, of: State, run: Run): Promise<number> {
     const { scheduler, signal } = run
-    const { store } = of
+    const { mvcc } = of
     // Capture an immutable view of the state before the first `await`, because commands continue to
     // be applied while the checkpoint is written.
     const state = this.codec.freeze(of)
-    const pages = indexFile(store.freezeKeys().root, scheduler)
+    const pages = indexFile(mvcc.freezeKeys().root, scheduler)
     const { view: keys } = state
-    const { files, segments } = await this.#flushing(store, async () => {
+    const { files, segments } = await this.#flushing(mvcc, async () => {
       // Check invariants before writing. A restart clears corruption in memory, but cannot fix a
       // corrupt checkpoint.
       assert(
@@ -141,9 +137,9 @@ export class Checkpoints<State extends HasStore = HasStore> {
   }
 
   /** Writes all full segments to disk, so that their memory can be freed. */
-  flush(store: Store, run: Run): Promise<void> {
-    const log = store.freezeLog()
-    return this.#flushing(store, () => this.#flusher.flushComplete(log, run))
+  flush(mvcc: MvccStore, run: Run): Promise<void> {
+    const log = mvcc.freezeLog()
+    return this.#flushing(mvcc, () => this.#flusher.flushComplete(log, run))
   }
 
   /** Flushes segments received from another member and releases their memory. */
@@ -188,11 +184,11 @@ export class Checkpoints<State extends HasStore = HasStore> {
   }
 
   /** Runs a flush under the mutex, then advances the store's `flushedBytes`. */
-  async #flushing<Result>(store: Store, work: () => Promise<Result>): Promise<Result> {
+  async #flushing<Result>(mvcc: MvccStore, work: () => Promise<Result>): Promise<Result> {
     // Read `writtenBytes` before flushing, because the flush does not include concurrent writes.
-    const { writtenBytes } = store
+    const { writtenBytes } = mvcc
     const result = await this.#mutex.run(work)
-    store.flushedBytes = writtenBytes
+    mvcc.flushedBytes = writtenBytes
     return result
   }
 }
@@ -216,7 +212,7 @@ function* filesInUse(
   return used
 }
 
-const NO_KEYS = new Store({ atOnce: 0, perCommand: 1 }).freezeHistory()
+const NO_KEYS = new MvccStore({ atOnce: 0, perCommand: 1 }).freezeHistory()
 
 /** Encodes the state other than keys, such as leases and users, in snapshot format. */
 async function encodeRest(state: EncodableState, scheduler: IoScheduler): Promise<Uint8Array> {

@@ -57,7 +57,7 @@ export class BackgroundWork {
   /** Starts a flush or garbage collection if needed. */
   start(run: Run): void {
     if (run.signal.aborted || !this.#checkpoints.disk.isWritable) return
-    const { compactRevision } = this.#machine.state.store
+    const { compactRevision } = this.#machine.state.mvcc
     if (this.#flushing.name === 'idle' && this.#unflushedFiles >= 1)
       this.#flushing = { name: 'running', done: this.#flush(run) }
     if (this.#gc.name === 'idle' && compactRevision !== this.#lastGcRevision)
@@ -92,7 +92,7 @@ export class BackgroundWork {
 
   /** The amount of unflushed data, as a multiple of the segment file size. */
   get #unflushedFiles(): number {
-    const { writtenBytes, flushedBytes } = this.#machine.state.store
+    const { writtenBytes, flushedBytes } = this.#machine.state.mvcc
     return (writtenBytes - flushedBytes) / this.#checkpoints.sizes.fileBytes
   }
 
@@ -101,12 +101,12 @@ export class BackgroundWork {
   }
 
   get #isGcBehind(): boolean {
-    const { size, sizeInUse } = this.#machine.state.store
+    const { size, sizeInUse } = this.#machine.state.mvcc
     return size - sizeInUse > BACKPRESSURE_GARBAGE_RATIO * size
   }
 
   async #flush(run: Run): Promise<void> {
-    await this.#inBackground(this.#checkpoints.flush(this.#machine.state.store, run), run)
+    await this.#inBackground(this.#checkpoints.flush(this.#machine.state.mvcc, run), run)
     this.#flushing = IDLE
     // Flush the segments that filled up in the meantime, even if no further command arrives.
     this.start(run)
@@ -115,7 +115,7 @@ export class BackgroundWork {
   async #collectAfterCompaction(run: Run): Promise<void> {
     // Record the compacted revision before garbage collection starts, so that a concurrent
     // compaction triggers another pass. This also keeps a failed pass from being retried in a loop.
-    this.#lastGcRevision = this.#machine.state.store.compactRevision
+    this.#lastGcRevision = this.#machine.state.mvcc.compactRevision
     await this.#inBackground(this.#collectGarbage(MAX_GARBAGE_RATIO, run), run)
     this.#gc = IDLE
     // Start any remaining background work. Applying a command normally triggers this work, but an

@@ -2,7 +2,7 @@ import { assert } from '@coracle/raft-core/internal'
 import type { Run } from '../../tasks/run.ts'
 import { pause } from '../../tasks/task.ts'
 import type { Segment } from '../log/segment.ts'
-import type { Store } from '../mvcc/store.ts'
+import type { MvccStore } from '../mvcc/mvcc-store.ts'
 import { selectGcSegments } from './select-segments.ts'
 import { JobThrottler, type Throttle } from './job-throttler.ts'
 
@@ -10,7 +10,7 @@ import { JobThrottler, type Throttle } from './job-throttler.ts'
 export interface GcMachine {
   readonly state: {
     /** The current store. Replaced when a snapshot is installed. */
-    readonly store: Store
+    readonly mvcc: MvccStore
     /** Resolves when the in-progress command finishes. Null if no command is in progress. */
     readonly commandInProgress: Promise<void> | null
   }
@@ -83,24 +83,24 @@ export class GcPass {
       // Wait until compaction has marked all obsolete records. Unmarked records would be copied as
       // live data.
       await this.#parts.machine.sweeper.finish(this.#run)
-      await this.#collectStore(this.#parts.machine.state.store, maxGarbageRatio)
+      await this.#collectStore(this.#parts.machine.state.mvcc, maxGarbageRatio)
     } finally {
       this.#state = { name: 'done' }
     }
   }
 
-  async #collectStore(store: Store, maxGarbageRatio: number): Promise<void> {
+  async #collectStore(mvcc: MvccStore, maxGarbageRatio: number): Promise<void> {
     const { machine, throttle, keepFlushing, isUrgent } = this.#parts
     const { scheduler, signal } = this.#run
-    const log = store.freezeLog()
+    const log = mvcc.freezeLog()
     // Pin the segments so that a concurrent checkpoint cannot delete their files.
-    const unpin = store.pins.pin(log.segments)
-    const pace = new JobThrottler(store.counts, throttle)
+    const unpin = mvcc.pins.pin(log.segments)
+    const pace = new JobThrottler(mvcc.counts, throttle)
     try {
       for (const segment of await scheduler.run(selectGcSegments(log, maxGarbageRatio))) {
         // Stop if a snapshot has replaced the store. The old store's files will be deleted anyway.
-        if (machine.state.store !== store) return
-        const done = this.#rewrite(store, segment)
+        if (machine.state.mvcc !== mvcc) return
+        const done = this.#rewrite(mvcc, segment)
         this.#state = { name: 'rewriting', done }
         await done
         this.#state = { name: 'paused' }
@@ -116,7 +116,7 @@ export class GcPass {
     if (this.#readErrors.length > 0) throw this.#readErrors[0]
   }
 
-  async #rewrite(store: Store, segment: Segment): Promise<void> {
+  async #rewrite(mvcc: MvccStore, segment: Segment): Promise<void> {
     const { state } = this.#parts.machine
     const [read] = await Promise.allSettled([segment.sealed(segment.count)])
     // Yield explicitly, because the read may have completed synchronously.
@@ -129,6 +129,6 @@ export class GcPass {
     if (read.status === 'rejected') this.#readErrors.push(read.reason)
     // Rewrite the segment only if nothing was appended to it during the read. Otherwise, the
     // rewrite would lose the new records.
-    else if (read.value.length === segment.usedBytes) store.rewrite(segment, read.value)
+    else if (read.value.length === segment.usedBytes) mvcc.rewrite(segment, read.value)
   }
 }

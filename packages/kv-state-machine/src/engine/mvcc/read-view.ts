@@ -11,7 +11,7 @@ import { type PairBatch, PairsGoneError, type PlannedPairs } from '../pairs.ts'
 import { KeyList } from './key-list.ts'
 import { encodeRecords } from './pair-encoding.ts'
 import type { Selection } from './selection.ts'
-import type { Store } from './store.ts'
+import type { MvccStore } from './mvcc-store.ts'
 
 /** The parts of the state machine that are needed to load a result lazily. */
 export interface ReadSource {
@@ -19,7 +19,7 @@ export interface ReadSource {
    * The current store. It is used to look up records that garbage collection has moved to another
    * file.
    */
-  readonly store: Store
+  readonly mvcc: MvccStore
   readonly scheduler: IoScheduler
 }
 
@@ -198,7 +198,7 @@ class ViewOfRecords extends View<Selection> {
     const moved = new RecordList()
     for (const [at, segment] of list.segments.entries()) {
       const found = isGone(segment)
-        ? this.source.store.locate(list.ref(at))
+        ? this.source.mvcc.locate(list.ref(at))
         : { segment, slot: list.slot(at) }
       // Do not use the moved record if it has been compacted. Garbage collection tolerates checksum
       // errors in compacted records, so the copy could be corrupt.

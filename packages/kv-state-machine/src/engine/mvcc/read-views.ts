@@ -30,7 +30,7 @@ export class ReadViews {
       this.#pruneAt = 16 + 2 * this.#views.length
     }
     const opened = readView(plan, this.#source)
-    this.#views.push({ view: new WeakRef(opened), releasedBytes: this.#source.store.releasedBytes })
+    this.#views.push({ view: new WeakRef(opened), releasedBytes: this.#source.mvcc.releasedBytes })
     return opened
   }
 

@@ -3,7 +3,7 @@ import { CodecError } from '@coracle/raft-core/codec'
 import { Reader, Writer } from '@coracle/raft-core/internal'
 import { segmentIndex } from '../log/change-log.ts'
 import type { Sequence } from '../ref.ts'
-import type { HistoryView } from '../mvcc/store.ts'
+import type { HistoryView } from '../mvcc/mvcc-store.ts'
 import { TRANSFER_VERSION } from './frames.ts'
 
 /**

@@ -4,17 +4,17 @@ import type { Reader } from '@coracle/raft-core/internal'
 import { yieldToEventLoop, type Run } from '../../tasks/run.ts'
 import { readDead, readKeysInfo } from '../checkpoint/checkpoint-file.ts'
 import type { Checkpoints } from '../checkpoint/checkpoints.ts'
-import type { HasStore } from '../checkpoint/state-codec.ts'
+import type { HasMvcc } from '../checkpoint/state-codec.ts'
 import { readIndex } from '../index/index-file.ts'
 import { decodeColumns } from '../log/columns-codec.ts'
 import { RecordBytes } from '../log/record-bytes.ts'
 import { Segment } from '../log/segment.ts'
-import type { Store } from '../mvcc/store.ts'
+import type { MvccStore } from '../mvcc/mvcc-store.ts'
 import { FRAME, FrameReader } from './frames.ts'
 import { SharedHistory } from './shared-history.ts'
 
-interface Receiver<State extends HasStore = HasStore> {
-  readonly store: Store
+interface Receiver<State extends HasMvcc = HasMvcc> {
+  readonly mvcc: MvccStore
   readonly checkpoints: Checkpoints<State>
   readonly run: Run
 }
@@ -23,7 +23,7 @@ interface Receiver<State extends HasStore = HasStore> {
  * Loads a snapshot sent by another member. Supports both the checkpoint transfer format and the
  * in-memory store's snapshot format.
  */
-export async function receiveSnapshot<State extends HasStore>(
+export async function receiveSnapshot<State extends HasMvcc>(
   chunks: AsyncIterable<Uint8Array>,
   to: Receiver<State>,
 ): Promise<State> {
@@ -31,7 +31,7 @@ export async function receiveSnapshot<State extends HasStore>(
   try {
     const other = await frames.open()
     if (other === null) return await receiveCheckpoint(frames, to)
-    return await to.checkpoints.codec.decode(flushingBetween(other, to), to.store, to.run.scheduler)
+    return await to.checkpoints.codec.decode(flushingBetween(other, to), to.mvcc, to.run.scheduler)
   } finally {
     await frames.close()
   }
@@ -43,18 +43,18 @@ export async function receiveSnapshot<State extends HasStore>(
  */
 async function* flushingBetween(
   chunks: AsyncIterable<Uint8Array>,
-  { store, checkpoints, run }: Receiver,
+  { mvcc, checkpoints, run }: Receiver,
 ): AsyncGenerator<Uint8Array, void, undefined> {
   for await (const chunk of chunks) {
     yield chunk
-    if (store.writtenBytes - store.flushedBytes >= checkpoints.sizes.fileBytes)
-      await checkpoints.flush(store, run)
+    if (mvcc.writtenBytes - mvcc.flushedBytes >= checkpoints.sizes.fileBytes)
+      await checkpoints.flush(mvcc, run)
   }
 }
 
-async function receiveCheckpoint<State extends HasStore>(
+async function receiveCheckpoint<State extends HasMvcc>(
   frames: FrameReader,
-  { store, checkpoints, run }: Receiver<State>,
+  { mvcc, checkpoints, run }: Receiver<State>,
 ): Promise<State> {
   let next = await frames.next()
   /** Yields the payloads of consecutive frames of the given kind. */
@@ -67,9 +67,9 @@ async function receiveCheckpoint<State extends HasStore>(
 
   expectKind(next, FRAME.state)
   const keys = readKeysInfo(next.content)
-  const own = checkpoints.newest?.state.view.log ?? store.freezeLog()
+  const own = checkpoints.newest?.state.view.log ?? mvcc.freezeLog()
   const shared = new SharedHistory({ ...own, end: next.content.u64() })
-  const state = await checkpoints.codec.decode([next.content.bytes()], store, run.scheduler)
+  const state = await checkpoints.codec.decode([next.content.bytes()], mvcc, run.scheduler)
   next = await frames.next()
 
   for await (const content of all(FRAME.survivors)) shared.keep(content.raw(content.remaining))
@@ -80,11 +80,11 @@ async function receiveCheckpoint<State extends HasStore>(
     throw new CodecError('the snapshot refers to changes that this member does not have')
   const kept = await run.scheduler.run(shared.segments())
   const received = await receiveSegments(all(FRAME.segment), checkpoints, run)
-  const tree = await readIndex(all(FRAME.pages), store.leases, run)
+  const tree = await readIndex(all(FRAME.pages), mvcc.leases, run)
   expectKind(next, FRAME.end)
   await frames.end()
 
-  store.loadKeys(keys, tree, [...kept, ...received])
+  mvcc.loadKeys(keys, tree, [...kept, ...received])
   return state
 }
 

@@ -82,7 +82,7 @@ export interface HistoryView extends KeysInfo, Omit<Readable, 'root'> {
 export interface KeysView extends HistoryView, Readable {}
 
 /** An immutable view of the change log and the leases, used to write snapshots. */
-export interface StoreView extends HistoryView {
+export interface MvccView extends HistoryView {
   readonly leases: LeasesView
 }
 
@@ -93,7 +93,7 @@ export interface StoreView extends HistoryView {
  * Revisions work as in etcd: an empty store is at revision 1, and each request that modifies keys
  * increments the revision. Sub-revisions start at 0.
  */
-export class Store implements Readable {
+export class MvccStore implements Readable {
   readonly leases: Leases = new Leases()
   /** The number of written bytes (see {@link writtenBytes}) that have been flushed to disk. */
   flushedBytes = 0
@@ -348,7 +348,7 @@ export class Store implements Readable {
     return this.#defragmentCursor > 0
   }
 
-  freeze(): StoreView {
+  freeze(): MvccView {
     return { ...this.freezeHistory(), leases: this.leases.freeze() }
   }
 
