@@ -10,5 +10,5 @@ export default library({
   groups: 'src/group-host/index.ts',
   conformance: 'src/conformance/index.ts',
   internal: 'src/internal.ts',
-  'internal-transport': 'src/transport/internal.ts',
+  'internal-node': 'src/internal-node.ts',
 })

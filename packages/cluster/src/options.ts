@@ -16,7 +16,7 @@ import {
   omitUndefined,
 } from '@coracle/raft-core/checks'
 import { describeUnknownOption, guardLog } from '@coracle/raft-core/internal'
-import { resolveNumbers } from '@coracle/raft-core/internal/transport'
+import { resolveNumbers } from '@coracle/raft-core/internal/node'
 import { consoleLog, type Log } from '@coracle/raft-core/log'
 import type { DiskSpace } from '@coracle/storage-file/internal'
 import type { SocketOptions } from './network/sockets.ts'

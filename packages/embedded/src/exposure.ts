@@ -1,5 +1,5 @@
 /** The client listeners have no TLS and ignore `secret`, so only a login protects them. */
-import { isLoopback } from '@coracle/raft-core/internal/transport'
+import { isLoopback } from '@coracle/raft-core/internal/node'
 
 /** Throws a TypeError if other machines can reach one of the addresses of `listenClients`. */
 export function checkLocal(addresses: readonly string[]): void {

@@ -7,7 +7,7 @@ import {
   type TLSSocket,
 } from 'node:tls'
 import { omitUndefined } from '@coracle/raft-core/checks'
-import { applyPartialChains, withoutResumption } from '@coracle/raft-core/internal/transport'
+import { applyPartialChains, withoutResumption } from '@coracle/raft-core/internal/node'
 import type { ListenAddress } from './listen-addresses.ts'
 import { detectTls } from './http2/preface.ts'
 import type { GrpcLimits, GrpcServerOptions } from './options.ts'

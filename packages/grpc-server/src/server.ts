@@ -1,7 +1,7 @@
 /** A gRPC server: its listeners, protocol detection (HTTP/2 or HTTP/1.1) and graceful shutdown. */
 import type { Socket } from 'node:net'
 import { TLSSocket, type TlsOptions } from 'node:tls'
-import { mergeTls } from '@coracle/raft-core/internal/transport'
+import { mergeTls } from '@coracle/raft-core/internal/node'
 import { type ListenAddress, parseListenAddresses, boundAddress } from './listen-addresses.ts'
 import { identityOf } from './identity.ts'
 import { Deadlines } from './grpc/deadlines.ts'

@@ -1,6 +1,6 @@
 import { once } from 'node:events'
 import tls from 'node:tls'
-import type { NodeTlsOption } from '@coracle/raft-core/internal/transport'
+import type { NodeTlsOption } from '@coracle/raft-core/internal/node'
 import { certify } from '@coracle/tooling-test-support/certificates'
 import { inherited, withUndefined } from '@coracle/tooling-test-support/options'
 import { expect, expectTypeOf, onTestFinished, test } from 'vitest'

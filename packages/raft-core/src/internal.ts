@@ -66,7 +66,6 @@ export type { GroupCatalog } from './contracts/group-catalog.ts'
 export { checkGroupName } from './shared-transport/packets.ts'
 export { abstractSocketPath } from './storage/abstract-socket.ts'
 export { retryWhileBusy } from './storage/busy-file.ts'
-export { directoryBytes, fsyncDirectory, fsyncPath } from './storage/directory.ts'
 export {
   readSnapshotChecksum,
   readSnapshotFile,

@@ -10,7 +10,7 @@ import {
 } from '@coracle/raft-core'
 import { checkFunction, omitUndefined } from '@coracle/raft-core/checks'
 import { guardLog } from '@coracle/raft-core/internal'
-import { resolveNumbers } from '@coracle/raft-core/internal/transport'
+import { resolveNumbers } from '@coracle/raft-core/internal/node'
 import type { Stamp } from './state/entries.ts'
 
 export interface ReplicaLimits {

@@ -10,7 +10,8 @@ import {
   type Stored,
   type StoredSnapshot,
 } from '@coracle/raft-core'
-import { corruptionError, directoryBytes } from '@coracle/raft-core/internal'
+import { corruptionError } from '@coracle/raft-core/internal'
+import { directoryBytes } from '@coracle/raft-core/internal/node'
 import { type Directory, type DirectoryOptions, openDirectory } from './directory.ts'
 import { Disk, type DiskOptions } from './disk.ts'
 import { attempt, warnOfError, type OnError } from './errors.ts'

@@ -1,6 +1,6 @@
 import * as fs from 'node:fs'
 import nodePath from 'node:path'
-import { fsyncDirectory, fsyncPath } from '@coracle/raft-core/internal'
+import { fsyncDirectory, fsyncPath } from '@coracle/raft-core/internal/node'
 
 /**
  * Fsyncs a directory so that file creations and renames in it survive a power loss. Syncing the

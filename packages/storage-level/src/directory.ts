@@ -5,12 +5,12 @@ import { StorageError } from '@coracle/raft-core'
 import {
   corruptionError,
   foreignFileError,
-  fsyncPath,
   isFileOfVolume,
   lostDataError,
   newerFormatError,
   type Warn,
 } from '@coracle/raft-core/internal'
+import { fsyncPath } from '@coracle/raft-core/internal/node'
 import { CompactionSpace } from './compaction-space.ts'
 import { Database } from './database.ts'
 import type { Engine, EngineName } from './engine.ts'

@@ -1,5 +1,5 @@
 import * as fs from 'node:fs'
-import { fsyncDirectory } from '@coracle/raft-core/internal'
+import { fsyncDirectory } from '@coracle/raft-core/internal/node'
 
 /**
  * Fsyncs a directory so that file creations and renames in it survive a power loss. Syncing the

@@ -3,7 +3,7 @@ import fs from 'node:fs'
 import { syncBuiltinESMExports } from 'node:module'
 import { tmpdir } from 'node:os'
 import nodePath, { dirname, join } from 'node:path'
-import { fsyncPath } from '@coracle/raft-core/internal'
+import { fsyncPath } from '@coracle/raft-core/internal/node'
 import { afterEach, expect, onTestFinished, test, vi } from 'vitest'
 import { syncDirectory } from '../src/index.ts'
 

@@ -3,7 +3,7 @@
  * connection with unsent data. It has no option for its sockets either, but it passes each resolved
  * address to `net.connect`. So a resolver adds an abort signal to the addresses.
  */
-import { lookUpHost } from '@coracle/raft-core/internal/transport'
+import { lookUpHost } from '@coracle/raft-core/internal/node'
 import { formatAddress, type Place } from '@coracle/raft-core/transport'
 import {
   type ChannelCredentials,

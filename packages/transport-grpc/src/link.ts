@@ -8,7 +8,7 @@
  */
 import type { Message, NodeId } from '@coracle/raft-core'
 import { encodeMessage } from '@coracle/raft-core/codec'
-import { isBulkMessage } from '@coracle/raft-core/internal/transport'
+import { isBulkMessage } from '@coracle/raft-core/internal/node'
 import { type PeerReports, Reconnector } from '@coracle/raft-core/transport'
 import { isHangUp } from './dial.ts'
 import { FRAME_HEADER_BYTES, encodeFrame } from './frame.ts'

@@ -8,7 +8,7 @@ import {
   handshakeError,
   type InboundObservers,
   listenError,
-} from '@coracle/raft-core/internal/transport'
+} from '@coracle/raft-core/internal/node'
 import {
   type handleBidiStreamingCall,
   Server,

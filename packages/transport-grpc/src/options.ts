@@ -1,5 +1,5 @@
 import { checkObject, checkOptional, warnUnknownOptions } from '@coracle/raft-core/checks'
-import { guardHttpHandler, NETWORK_OPTIONS } from '@coracle/raft-core/internal/transport'
+import { guardHttpHandler, NETWORK_OPTIONS } from '@coracle/raft-core/internal/node'
 import {
   type NetworkTransportOptions,
   type ResolvedNetworkOptions,

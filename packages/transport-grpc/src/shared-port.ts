@@ -6,7 +6,7 @@ import {
   handshakeError,
   inboundTls,
   tlsFailure,
-} from '@coracle/raft-core/internal/transport'
+} from '@coracle/raft-core/internal/node'
 import { ConnectionLimit, formatAddress, type Place } from '@coracle/raft-core/transport'
 import type { Server } from '@grpc/grpc-js'
 import { createServer, type Server as Listener, type Socket } from 'node:net'

@@ -1,7 +1,7 @@
 /** Receives a snapshot, applying backpressure to the sender if the consumer is slow. */
 import type { NodeId, OpenSnapshot } from '@coracle/raft-core'
 import { CodecError, decodeMessage } from '@coracle/raft-core/codec'
-import type { CallerHandlers } from '@coracle/raft-core/internal/transport'
+import type { CallerHandlers } from '@coracle/raft-core/internal/node'
 import { decodeFrame, splitBatch } from './frame.ts'
 import type { SnapshotCall } from './listener.ts'
 import { decodeSnapshotFrame, encodeHeld } from './snapshot-frames.ts'

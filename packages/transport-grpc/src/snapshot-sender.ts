@@ -9,7 +9,7 @@ import {
   RaftError,
 } from '@coracle/raft-core'
 import { CodecError, encodeMessage } from '@coracle/raft-core/codec'
-import type { SnapshotTransfer } from '@coracle/raft-core/internal/transport'
+import type { SnapshotTransfer } from '@coracle/raft-core/internal/node'
 import { type Client, type ClientDuplexStream, status } from '@grpc/grpc-js'
 import { openClient } from './dial.ts'
 import { FRAME_HEADER_BYTES, encodeFrame } from './frame.ts'

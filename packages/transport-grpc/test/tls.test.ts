@@ -1,6 +1,6 @@
 import { status } from '@grpc/grpc-js'
 import { expect, expectTypeOf, test } from 'vitest'
-import type { PeerTlsOption } from '@coracle/raft-core/internal/transport'
+import type { PeerTlsOption } from '@coracle/raft-core/internal/node'
 import { certify } from '@coracle/tooling-test-support/certificates'
 import type { TlsMaterial } from '../src/options.ts'
 import { call, hello, startNode } from './nodes.ts'

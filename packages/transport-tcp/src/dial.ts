@@ -6,7 +6,7 @@ import {
   peerSocketOptions,
   placeToCall,
   withServerName,
-} from '@coracle/raft-core/internal/transport'
+} from '@coracle/raft-core/internal/node'
 import { connect as connectPlain, type Socket } from 'node:net'
 import { connect as connectSecure } from 'node:tls'
 import { Connection } from './connection.ts'

@@ -4,7 +4,7 @@
  */
 import type { NodeId } from '@coracle/raft-core'
 import { Reader, Writer } from '@coracle/raft-core/internal'
-import { findCallerMismatch, findPeerMismatch } from '@coracle/raft-core/internal/transport'
+import { findCallerMismatch, findPeerMismatch } from '@coracle/raft-core/internal/node'
 import { FRAME_HEADER_BYTES, ProtocolError, encodeFrame } from './frame.ts'
 
 /**

@@ -5,7 +5,7 @@ import type {
   CallerHandlers,
   InboundObservers,
   WireInbound,
-} from '@coracle/raft-core/internal/transport'
+} from '@coracle/raft-core/internal/node'
 import type { Connection } from './connection.ts'
 import { ProtocolError } from './frame.ts'
 import type { Hello, Purpose } from './handshake.ts'

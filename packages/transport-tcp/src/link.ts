@@ -8,7 +8,7 @@
  */
 import type { Message, NodeId } from '@coracle/raft-core'
 import { encodeMessageParts } from '@coracle/raft-core/internal'
-import { isBulkMessage } from '@coracle/raft-core/internal/transport'
+import { isBulkMessage } from '@coracle/raft-core/internal/node'
 import { type PeerReports, Reconnector } from '@coracle/raft-core/transport'
 import { type Connection, HangUp } from './connection.ts'
 import { dial } from './dial.ts'

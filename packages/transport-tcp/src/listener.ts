@@ -13,7 +13,7 @@ import {
   inboundTls,
   listenError,
   tlsFailure,
-} from '@coracle/raft-core/internal/transport'
+} from '@coracle/raft-core/internal/node'
 import { ConnectionLimit, formatAddress, type Place } from '@coracle/raft-core/transport'
 import { createServer as createPlainServer, type Server, type Socket } from 'node:net'
 import {

@@ -1,7 +1,7 @@
 /** Receives a snapshot, applying backpressure to the sender if the consumer is slow. */
 import type { InstallSnapshot, NodeId, OpenSnapshot } from '@coracle/raft-core'
 import { decodeMessage } from '@coracle/raft-core/codec'
-import type { CallerHandlers } from '@coracle/raft-core/internal/transport'
+import type { CallerHandlers } from '@coracle/raft-core/internal/node'
 import type { Connection } from './connection.ts'
 import { ProtocolError } from './frame.ts'
 import { decodeSnapshotFrame, encodeResult, encodeHeld } from './snapshot-frames.ts'

@@ -9,7 +9,7 @@ import {
   RaftError,
 } from '@coracle/raft-core'
 import { encodeMessage } from '@coracle/raft-core/codec'
-import type { SnapshotTransfer } from '@coracle/raft-core/internal/transport'
+import type { SnapshotTransfer } from '@coracle/raft-core/internal/node'
 import type { Connection } from './connection.ts'
 import { dial } from './dial.ts'
 import type { Resolved } from './options.ts'

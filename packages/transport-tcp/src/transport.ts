@@ -1,6 +1,6 @@
 /** The TCP transport. A node sends on outbound connections and receives on inbound connections. */
 import type { AllowUndefined, Closable } from '@coracle/raft-core'
-import { outboundTls, peerTransport } from '@coracle/raft-core/internal/transport'
+import { outboundTls, peerTransport } from '@coracle/raft-core/internal/node'
 import type { NetworkTransport } from '@coracle/raft-core/transport'
 import { createSecureContext } from 'node:tls'
 import { callSelf } from './dial.ts'

@@ -1,5 +1,5 @@
 /** The monitor is in raft-core, whose tests cannot create certificates, because they do not depend on Node. */
-import { CertificateExpiry } from '@coracle/raft-core/internal/transport'
+import { CertificateExpiry } from '@coracle/raft-core/internal/node'
 import { certify } from '@coracle/tooling-test-support/certificates'
 import { expect, test } from 'vitest'
 import { startNode } from './nodes.ts'

@@ -1,5 +1,5 @@
 import { X509Certificate } from 'node:crypto'
-import { outboundTls } from '@coracle/raft-core/internal/transport'
+import { outboundTls } from '@coracle/raft-core/internal/node'
 import {
   certify,
   IPV6_MATCHES,

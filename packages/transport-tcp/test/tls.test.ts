@@ -1,4 +1,4 @@
-import type { PeerTlsOption } from '@coracle/raft-core/internal/transport'
+import type { PeerTlsOption } from '@coracle/raft-core/internal/node'
 import { refusals } from '@coracle/test-transport'
 import { until } from '@coracle/tooling-test-support'
 import { expect, expectTypeOf, test } from 'vitest'

@@ -1,6 +1,6 @@
 import { RaftError } from '@coracle/raft-core'
 import { type RejectionRecord, withoutRejection } from '@coracle/raft-core/internal'
-import { describeFailedLookup } from '@coracle/raft-core/internal/transport'
+import { describeFailedLookup } from '@coracle/raft-core/internal/node'
 import type { Network } from '../network/network.ts'
 import {
   hasData,

@@ -11,11 +11,7 @@ import {
 } from 'node:http'
 import { request as secureRequest } from 'node:https'
 import type { Socket } from 'node:net'
-import {
-  outboundTls,
-  peerSocketOptions,
-  withServerName,
-} from '@coracle/raft-core/internal/transport'
+import { outboundTls, peerSocketOptions, withServerName } from '@coracle/raft-core/internal/node'
 import type { TlsMaterial } from '@coracle/transport-tcp'
 import type { Endpoint } from './network.ts'
 

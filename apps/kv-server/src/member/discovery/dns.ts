@@ -1,6 +1,6 @@
 /** DNS lookups for discovery, and URL comparison by resolved address. */
 import { Resolver } from 'node:dns/promises'
-import { lookUpHost } from '@coracle/raft-core/internal/transport'
+import { lookUpHost } from '@coracle/raft-core/internal/node'
 
 /** An SRV record target (RFC 2782). */
 export interface Service {

@@ -3,7 +3,7 @@ import type { X509Certificate } from 'node:crypto'
 import { reverse } from 'node:dns/promises'
 import { isIP } from 'node:net'
 import { findCommonName } from '@coracle/grpc-server/internal'
-import { lookUpHost } from '@coracle/raft-core/internal/transport'
+import { lookUpHost } from '@coracle/raft-core/internal/node'
 import type { TlsConfig } from '../config/tls.ts'
 
 /** DNS lookups. */

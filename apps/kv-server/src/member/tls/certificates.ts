@@ -4,7 +4,7 @@ import { createSecureContext, type SecureContextOptions } from 'node:tls'
 import { fileWatcher } from '@coracle/cluster/internal'
 import { trustAuthorities } from '@coracle/etcd-client/internal'
 import { systemEnvironment } from '@coracle/raft-core'
-import { CertificateExpiry } from '@coracle/raft-core/internal/transport'
+import { CertificateExpiry } from '@coracle/raft-core/internal/node'
 import {
   blameFlags,
   CertificateError,

@@ -2,10 +2,7 @@
 import { X509Certificate } from 'node:crypto'
 import type { Socket } from 'node:net'
 import { TLSSocket } from 'node:tls'
-import {
-  type CertificateUsage,
-  findUnusableCertificates,
-} from '@coracle/raft-core/internal/transport'
+import { type CertificateUsage, findUnusableCertificates } from '@coracle/raft-core/internal/node'
 import type { TlsConfig } from '../config/tls.ts'
 
 /** Formats a certificate for messages, such as `CN=etcd-1 (serial number 0A, issued by CN=ca)`. */
