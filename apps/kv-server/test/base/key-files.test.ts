@@ -35,6 +35,7 @@ const SAVED: readonly (readonly [string, (pem: string) => string | Uint8Array])[
   ['with a byte order mark', (pem) => `\uFEFF${pem}`],
   ['in UTF-16', (pem) => Buffer.from(`\uFEFF${pem}`, 'utf16le')],
   ['with surrounding text', (pem) => `subject=CN - server\n\n${pem}\n# the end`],
+  ['with the terminator of a C string', (pem) => `${pem}\0`],
   ['with YAML indentation', (pem) => pem.replaceAll(/^/gm, '    ')],
 ]
 
