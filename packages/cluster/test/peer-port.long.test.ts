@@ -113,7 +113,5 @@ test('rejects a server with the wrong secret even if NODE_TLS_REJECT_UNAUTHORIZE
 })
 
 test('the error for a malformed reply identifies the invalid field', () => {
-  expect(() => parseReply('{"state":"member","membership":{"voters":7}}')).toThrow(
-    'reply.membership.voters must be a list',
-  )
+  expect(() => parseReply('{"state":"starting","from":{"id":7}}')).toThrow('reply.from.id must be')
 })

@@ -85,7 +85,7 @@ export class StoreClient implements KvClient {
       }
   }
 
-  /** `KvStore` writes do not return the previous value, so this reads it from the history. */
+  /** Reads the previous value from the history, because members of 1.0 do not return it. */
   #valueBefore(key: string, revision: number): Promise<KvPair | null> {
     return this.call('get', [key, revision - 1]).catch((error: unknown) =>
       throwWith('unknown', error),

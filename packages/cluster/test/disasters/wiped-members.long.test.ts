@@ -2,7 +2,7 @@
 import { expect, test } from 'vitest'
 import { recoverMember } from '../../src/index.ts'
 import { closeAll, startAll } from '../machines.ts'
-import { withBlackHoles, withDelay, withDns, withReplies } from '../networks.ts'
+import { withBlackHoles, withDelay, withDns } from '../networks.ts'
 import { count, countBootstraps, crashAll, sleep, startFive, wipeAll } from './support.ts'
 
 /** Stops a five-member cluster, wipes its initial members, and recovers d without starting it. */
@@ -84,26 +84,20 @@ test('a wiped member names the peers whose logs explain why it is not added', as
   expect(d.warnings).toMatch(/has lost its data.*recoverMember/)
 })
 
-test.each([
-  ['this release', (reply: string) => reply],
-  ['release 0.2', (reply: string) => JSON.stringify({ ...JSON.parse(reply), from: undefined })],
-])(
-  'initial members of %s join a recovered cluster if they are wiped after restarting with old data',
-  async (_, edit) => {
-    const { a, b, c, d, e, network } = await startFive()
-    await closeAll([a, b, c, d, e])
-    await recoverMember({ storage: d.open() })
-    await d.start({ network: withReplies(network, edit) })
-    // The delay lets the leader poll each removed member before that member detects its removal.
-    const slow = { network: withDelay(network, () => 2_000) }
-    await Promise.all(
-      [a, b, c].map((old) => expect(old.start(slow)).rejects.toMatchObject({ code: 'REMOVED' })),
-    )
-    wipeAll([a, b, c])
-    await startAll([a, b, c])
-    expect(await count(a)).toBe(21)
-  },
-)
+test('initial members join a recovered cluster if they are wiped after restarting with old data', async () => {
+  const { a, b, c, d, e, network } = await startFive()
+  await closeAll([a, b, c, d, e])
+  await recoverMember({ storage: d.open() })
+  await d.start()
+  // The delay lets the leader poll each removed member before that member detects its removal.
+  const slow = { network: withDelay(network, () => 2_000) }
+  await Promise.all(
+    [a, b, c].map((old) => expect(old.start(slow)).rejects.toMatchObject({ code: 'REMOVED' })),
+  )
+  wipeAll([a, b, c])
+  await startAll([a, b, c])
+  expect(await count(a)).toBe(21)
+})
 
 test('wiped members do not bootstrap while a restarting survivor waits for DNS', async () => {
   const { a, b, c, d, e, network } = await startFive()

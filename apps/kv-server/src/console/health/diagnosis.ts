@@ -44,7 +44,7 @@ export interface StatusFacts {
   readonly errors: readonly string[]
   /** The p99 latency of recent Raft log writes. */
   readonly fsyncMs?: number
-  /** The member's `--leader-priority`. Undefined for etcd, and for Coracle 0.4 and earlier. */
+  /** The member's `--leader-priority`. Undefined for etcd. */
   readonly leaderPriority?: number
 }
 
