@@ -2,7 +2,6 @@ import { LONG, scaled } from '@coracle/tooling-vitest/long'
 import { describe, expect, test } from 'vitest'
 import { decodePackets, Kind } from '../../src/shared-transport/packets.ts'
 import type { GroupHostOptions } from '../../src/group-host/index.ts'
-import type { Message } from '../../src/index.ts'
 import { pass, until, virtualTime } from '../shared-transport/network.ts'
 import { text } from '../support/messages.ts'
 import { FIXED, Hosts, type Room, startRoom } from './hosts.ts'
@@ -254,19 +253,14 @@ test('a start without unloading makes the next start load every replica', async 
   expect(starts).toContain('c')
 })
 
-/** Release 0.8 ignores the call `positions`. */
-const isPositionsCall = (message: Message): boolean =>
-  'groups' in message && new TextDecoder().decode(message.groups).includes('"positions"')
-
-const PEERS: [string, Options, (message: Message) => boolean][] = [
-  ['unload', UNLOAD, () => false],
-  ['do not unload', {}, () => false],
-  ['run release 0.8', {}, isPositionsCall],
+const PEERS: [string, Options][] = [
+  ['unload', UNLOAD],
+  ['do not unload', {}],
 ]
 
 describe.each(PEERS.slice(0, scaled(1, Infinity)))(
   'alongside processes that %s and have restarted, a process that has missed',
-  (_, others, loses) => {
+  (_, others) => {
     async function miss(change: (hosts: Hosts) => Promise<unknown>, isPartition: boolean) {
       const cluster = await startUnloaded('abcde', (id) => (id === 'c' ? UNLOAD : others))
       const { hosts, restart } = cluster
@@ -276,7 +270,7 @@ describe.each(PEERS.slice(0, scaled(1, Infinity)))(
       await pass(15_000)
       await restart('abde')
       await pass(5_000)
-      hosts.network.loses = loses
+      hosts.network.heal()
       if (!isPartition) await restart('c')
       await pass(6_000)
       return hosts
