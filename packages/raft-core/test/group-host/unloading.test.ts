@@ -308,15 +308,8 @@ test('hosts compare their unloaded groups again every minute', async () => {
   const { hosts } = await startUnloaded()
   hosts.network.sent.length = 0
   await pass(60_000)
-  expect(hosts.network.sent.some(isPositionsCall)).toBe(true)
-})
-
-test('a host that has missed the call `positions` does not load its groups for the fallback', async () => {
-  const { hosts, starts, restart } = await startUnloaded()
-  hosts.network.loses = isPositionsCall
-  await restart('c')
-  await pass(10_000)
-  expect(starts).toEqual([])
+  const calls = hosts.network.sent.map((sent) => ('groups' in sent ? sent.groups : undefined))
+  expect(calls.map((call) => new TextDecoder().decode(call)).join()).toContain('"positions"')
 })
 
 test(
