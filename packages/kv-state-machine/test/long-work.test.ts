@@ -82,6 +82,20 @@ describe('commands with many short ranges', () => {
     expect(machine.keyCount).toBe(left)
   })
 
+  test('a batch of puts yields while each of them continues a compaction', async () => {
+    const { machine, loop } = start()
+    const puts = list(1_000, () =>
+      toEntry({ type: 'put', request: { key: bytes('k'), value: bytes('') } }),
+    )
+    machine.apply([toEntry({ type: 'txn', request: txn({ success: deletes }) }), ...puts])
+    machine.apply([toEntry({ type: 'compact', request: { revision: machine.revision } })])
+    const { revision } = machine
+    const applied = machine.cooperative(loop).apply(puts)
+    expect(machine.revision - revision).toBeLessThan(200)
+    await loop.drain()
+    expect(await applied).toHaveLength(1_000)
+  })
+
   test('a read-only transaction yields', async () => {
     const { loop, cooperative } = start()
     const reading = cooperative.readTxn(txn({ success: reads }))

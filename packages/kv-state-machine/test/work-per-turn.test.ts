@@ -213,6 +213,14 @@ describe('a mirror', () => {
   })
 })
 
+test('the events of a large revision have their previous pairs', async () => {
+  const { kv } = await startCluster()
+  await fill(kv, 2_000)
+  const first = kv.watch(ALL, { previous: true }).next()
+  await kv.delete(ALL)
+  expect(((await first).value as KvEvent).previous?.text).toBe('v')
+})
+
 test('concurrent gets are answered over several iterations', async () => {
   const { kv } = await startCluster()
   await kv.put('key', 'v')

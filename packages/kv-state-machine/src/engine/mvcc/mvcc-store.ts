@@ -313,9 +313,12 @@ export class MvccStore implements Readable {
     }
   }
 
-  /** Does a small amount of pending compaction work. Called after each command. */
-  sweepSome(commands: number = 1): void {
-    if (this.isSweeping) this.#sweepUpTo(commands * this.#pace.perCommand)
+  /** Continues a compaction after each command. Returns an upper bound on the records visited. */
+  sweepSome(commands: number = 1): number {
+    if (!this.isSweeping) return 0
+    const records = commands * this.#pace.perCommand
+    this.#sweepUpTo(records)
+    return records
   }
 
   *finishSweep(): Task<void> {
