@@ -10,7 +10,9 @@ import { listFiles } from './files.js'
 import { isInternalEntry, libraries } from './libraries.js'
 import { findInlineCode } from './markdown.js'
 
-const PAGE = /^(README\.md|(packages\/(?!test-)|apps\/)[^/]+\/README\.md|apps\/docs\/.*\.md)$/
+/** The upgrade pages are excluded, because they also name what was removed. */
+const PAGE =
+  /^(README\.md|(packages\/(?!test-)|apps\/)[^/]+\/README\.md|apps\/docs\/(?!operate\/upgrade-(to|from)-).*\.md)$/
 /** example-contexts.ts has the imports that the manual's fragments omit. */
 const EXAMPLE = /^apps\/demo-[^/]+\/src\/|\/example-contexts\.ts$/
 const CODE = /\.(tsx?|m?js)$/
