@@ -814,6 +814,8 @@ export interface LimitsRequest {}
 export interface LimitsResponse {
   readonly max_txn_ops: number
   readonly max_request_bytes: number
+  /** Whether a login can replicate only the digest of its token. Members of release 1.0 omit this. */
+  readonly token_digests: boolean
 }
 
 export interface PrefixRequest {

@@ -19,6 +19,7 @@ const OPERATIONS: Readonly<Record<string, string>> = {
   'publish-member': 'ClusterMemberAttrSet',
   downgrade: 'DowngradeInfoSet',
   'auth authenticate': 'Authenticate',
+  'auth keep-tokens': 'Authenticate',
   'auth enable': 'AuthEnable',
   'auth disable': 'AuthDisable',
   'auth user-add': 'AuthUserAdd',

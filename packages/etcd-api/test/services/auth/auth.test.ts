@@ -231,13 +231,11 @@ describe('a simple token', () => {
     expect(await outcomeOf(put(token))).toEqual(BAD_TOKEN)
   })
 
-  test('a member catches up before rejecting a token that is newer than its log', async () => {
+  test('a member catches up before rejecting a well-formed token', async () => {
     const { node, tokens } = await start()
-    const index = node.status().appliedIndex
     node.hold()
-    expect(await outcomeOf(put('abcdefghijklmnop.1'))).toEqual(BAD_TOKEN)
     expect(await outcomeOf(put('no such form'))).toEqual(BAD_TOKEN)
-    const waiting = outcomeOf(put(`abcdefghijklmnop.${index + 1}`))
+    const waiting = outcomeOf(put('abcdefghijklmnop.1'))
     await node.holding(1)
     node.release()
     expect(await waiting).toEqual(BAD_TOKEN)
