@@ -49,5 +49,5 @@ jobs:
           node-version: ${{ matrix.node }}
           package-manager-cache: false
       - run: npx -y pnpm@12 test
-      - run: npx -y pnpm@12 smoke
+      - run: npx -y pnpm@12 exec node tooling/tasks/smoke.js
         if: ${{ !cancelled() }}

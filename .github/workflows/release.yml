@@ -29,7 +29,7 @@ jobs:
       - name: Check that the changesets have become a new version
         run: |
           if compgen -G '.changeset/*.md'; then
-            echo '::error::Run "pnpm changeset version" and "node tooling/tasks/promise.js", and commit the result.'
+            echo '::error::Run "pnpm changeset version" and "pnpm exec node tooling/tasks/promise.js", and commit the result.'
             exit 1
           fi
           version=$(jq -r .version apps/kv-server/package.json)

@@ -17,7 +17,7 @@ import {
 
 const USAGE = `Lists the branches and functions of the core packages that no simulation reaches.
 
-  node tooling/tasks/unreached.js [MACHINE...]   default: all machines of pnpm sim
+  pnpm exec node tooling/tasks/unreached.js [MACHINE...]   default: all machines of pnpm sim
 
   --seeds N    seeds per machine (default: 20)
   --from N     first seed (default: 1)

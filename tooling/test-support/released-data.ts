@@ -45,7 +45,7 @@ export class ReleasedData {
     const names = existsSync(this.#folder) ? readdirSync(this.#folder) : []
     const archives = names.filter((name) => name.endsWith(EXTENSION))
     if (archives.length === 0 && PROMISED_VERSION === undefined)
-      throw new Error(`${this.#folder} has no archive: run node tooling/tasks/promise.js`)
+      throw new Error(`${this.#folder} has no archive: run pnpm exec node tooling/tasks/promise.js`)
     return archives.map((name) => name.slice(0, -EXTENSION.length))
   }
 

@@ -34,7 +34,9 @@ export class ReleasedNames {
   findLost(present: readonly string[]): string[] {
     const known = this.list()
     if (known.length === 0)
-      throw new Error(`${this.#file.pathname} has no name: run node tooling/tasks/promise.js`)
+      throw new Error(
+        `${this.#file.pathname} has no name: run pnpm exec node tooling/tasks/promise.js`,
+      )
     return known.filter((name) => !present.includes(name))
   }
 }

@@ -44,7 +44,9 @@ export function testReleasedFormats(testUrl: string, formats: Formats): void {
 
   const files = readdirSync(directory).filter((name) => name.endsWith(EXTENSION))
   if (files.length === 0)
-    throw new Error(`${directory.pathname} has no fixture: run node tooling/tasks/promise.js`)
+    throw new Error(
+      `${directory.pathname} has no fixture: run pnpm exec node tooling/tasks/promise.js`,
+    )
   const outputOf = cachingWriter()
   for (const [name, { sample, write, read }] of Object.entries(formats)) {
     if (read === undefined) continue
