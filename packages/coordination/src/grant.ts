@@ -1,5 +1,6 @@
 /** The argument passed to a lock or leadership callback. */
-import { type Condition, recognizeCopies } from '@coracle/etcd-client'
+import type { Condition } from '@coracle/etcd-client'
+import { recognizeCopies } from '@coracle/etcd-client/internal'
 
 export interface Grant<Held = Condition> {
   /**

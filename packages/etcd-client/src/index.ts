@@ -3,7 +3,7 @@
  *
  * @packageDocumentation
  */
-export { Code, recognizeCopies } from '@coracle/etcd-protocol'
+export { Code } from '@coracle/etcd-protocol'
 export type { Access, Auth, Permission, Roles, Users } from './admin/auth.ts'
 export type { Alarm, Alarms, Maintenance, Status } from './admin/maintenance.ts'
 export type {

@@ -3,6 +3,7 @@
  *
  * @packageDocumentation
  */
+export { recognizeCopies } from '@coracle/etcd-protocol/internal'
 export { verifySnapshot } from './admin/maintenance.ts'
 export { checkType, copyOptions, omitUndefined } from './arguments.ts'
 export { AbortScope, interruptible, onAbort, unlessAborted, whenAborted } from './call/abort.ts'

@@ -5,7 +5,6 @@
  * @packageDocumentation
  */
 export { Code } from './code.ts'
-export { recognizeCopies } from './package-instances.ts'
 export { FILES, MESSAGES, METHODS } from './generated/tables.ts'
 export type { Init } from './init.ts'
 export type { RequestOf, ResponseOf } from './schema.ts'

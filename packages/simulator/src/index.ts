@@ -9,6 +9,8 @@ export {
 } from './simulate.ts'
 export { FAULTS, type Fault } from './environment/faults.ts'
 export type { Plan } from './plan.ts'
+export type { DiskConditions } from './disk/conditions.ts'
+export type { NetworkConditions } from './network/virtual-network.ts'
 export type {
   DiskView,
   Ending,

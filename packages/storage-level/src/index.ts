@@ -7,4 +7,4 @@ export { syncDirectory } from './sync-directory.ts'
 
 // Storing many groups
 export { sharedLevelStorage } from './create-storage.ts'
-export { type SharedLevelStorage, sharedStorageOn } from './shared/shared-storage.ts'
+export type { SharedLevelStorage } from './shared/shared-storage.ts'

@@ -1,4 +1,4 @@
-import type { sharedStorageOn } from '@coracle/storage-level'
+import type { sharedStorageOn } from '@coracle/storage-level/internal'
 
 export type Engine = Parameters<typeof sharedStorageOn>[0]
 type Range = Parameters<Engine['keys']>[0]

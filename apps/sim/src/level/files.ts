@@ -1,4 +1,4 @@
-import type { sharedStorageOn } from '@coracle/storage-level'
+import type { sharedStorageOn } from '@coracle/storage-level/internal'
 import type { Device } from './engine.ts'
 
 export type FileSystem = NonNullable<Parameters<typeof sharedStorageOn>[1]>

@@ -1,4 +1,4 @@
-import { recognizeCopies } from '@coracle/etcd-client'
+import { recognizeCopies } from '@coracle/etcd-client/internal'
 
 /** A restore point in an archive. */
 export interface Moment {

@@ -2,7 +2,8 @@
  * The transport interface. A transport (`Carrier`) never retries, and reports failures as
  * EtcdErrors.
  */
-import { Code, recognizeCopies } from '@coracle/etcd-protocol'
+import { Code } from '@coracle/etcd-protocol'
+import { recognizeCopies } from '@coracle/etcd-protocol/internal'
 import { EtcdError } from '@coracle/etcd-protocol/errors'
 import type { ConnectError } from './client-error.ts'
 import type { LocalMember } from './local-member.ts'

@@ -1,4 +1,4 @@
-import { recognizeCopies } from '@coracle/etcd-protocol'
+import { recognizeCopies } from '@coracle/etcd-protocol/internal'
 import { EtcdError } from '@coracle/etcd-protocol/errors'
 
 /**

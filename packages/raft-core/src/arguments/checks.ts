@@ -7,7 +7,7 @@
 import { isBytes, typeOf } from './type-of.ts'
 
 export type { WarningCode } from '../warnings/warning-codes.ts'
-export { warnUnknownOptions } from '../warnings/warnings.ts'
+export { type Warn, warnUnknownOptions } from '../warnings/warnings.ts'
 
 /**
  * Creates a TypeError for an argument of the wrong type, such as `id must be a string, not number`.

@@ -4,8 +4,6 @@
  *
  * Objects are branded with a global symbol, so `name` must never change. A subclass inherits the
  * brand, but matches only its own instances unless it also calls this function.
- *
- * @internal
  */
 export function recognizeCopies(type: { readonly prototype: object }, name: string): void {
   const mark = Symbol.for(`@coracle/${name}`)

@@ -1,6 +1,6 @@
 /** Error types, and helpers that classify client errors. */
-import { Code, recognizeCopies } from '@coracle/etcd-client'
-import { hasCode, hasMessage, isOutage } from '@coracle/etcd-client/internal'
+import { Code } from '@coracle/etcd-client'
+import { hasCode, hasMessage, isOutage, recognizeCopies } from '@coracle/etcd-client/internal'
 
 /**
  * Error codes. Every code except `OUTCOME_UNKNOWN` guarantees that the transaction did not and will

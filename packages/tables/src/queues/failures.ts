@@ -1,6 +1,5 @@
 /** Retry policy and error recording for failed jobs. */
-import { recognizeCopies } from '@coracle/etcd-client'
-import { checkType } from '@coracle/etcd-client/internal'
+import { checkType, recognizeCopies } from '@coracle/etcd-client/internal'
 import { checkOptions } from '../base/checks.ts'
 import { formatError, isTablesError } from '../base/errors.ts'
 import type { Job } from './definition.ts'

@@ -1,5 +1,5 @@
 /** Public types for `importRows`. */
-import { recognizeCopies } from '@coracle/etcd-client'
+import { recognizeCopies } from '@coracle/etcd-client/internal'
 import type { Key } from '../format/keys.ts'
 
 /**
