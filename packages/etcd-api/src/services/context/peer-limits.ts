@@ -15,6 +15,7 @@ const RESPONSE_TIMEOUT_MS = 500
 export function peerLimits(options: ResolvedOptions): () => Promise<LimitsResponse[]> {
   const { node, forward, environment } = options
   const known = new Map<NodeId, LimitsResponse>()
+  const waits = new Map<NodeId, Promise<unknown>>()
 
   /** A response that arrives after the timeout is still cached for the next query. */
   const refresh = async (peer: Peer): Promise<void> => {
@@ -24,13 +25,26 @@ export function peerLimits(options: ResolvedOptions): () => Promise<LimitsRespon
       known.set(peer.id, codecsOf(LIMITS_PATH).responses.decode(answer.response))
   }
 
+  /** Queries share a request and its timeout, so a frozen member takes only one connection. */
+  const ask = (peer: Peer): Promise<unknown> => {
+    let wait = waits.get(peer.id)
+    if (wait === undefined) {
+      const ended = new AbortController()
+      const end = (): void => {
+        waits.delete(peer.id)
+        ended.abort()
+      }
+      wait = sleep(environment, RESPONSE_TIMEOUT_MS, ended.signal)
+      waits.set(peer.id, wait)
+      refresh(peer).then(end, end)
+    }
+    return wait
+  }
+
   return async () => {
     const { id: self, membership } = node.status()
     const others = membership.peers.filter(({ id }) => id !== self)
-    const answered = new AbortController()
-    const timeout = sleep(environment, RESPONSE_TIMEOUT_MS, answered.signal)
-    await Promise.race([Promise.allSettled(others.map(refresh)), timeout])
-    answered.abort()
+    await Promise.all(others.map(ask))
     for (const id of known.keys()) if (!others.some((peer) => peer.id === id)) known.delete(id)
     return [...known.values()]
   }

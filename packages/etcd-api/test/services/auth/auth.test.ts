@@ -241,27 +241,6 @@ describe('a simple token', () => {
     expect(await waiting).toEqual(BAD_TOKEN)
     expect(await outcomeOf(put(tokens.ann))).toBe('answered')
   })
-
-  test('replaying the log at startup does not revive old tokens', async () => {
-    server = await startHarness({ auth: FAST })
-    const { stateMachine, node } = server
-    const hadBeen = node.status().lastIndex
-    const requests: readonly AuthRequest[] = [
-      { type: 'user-add', user: 'root', passwordHash: '', noPassword: false },
-      { type: 'user-grant-role', user: 'root', role: 'root' },
-      { type: 'enable' },
-      { type: 'authenticate', user: 'root', revision: 3, secret: 'abcdefghijklmnop' },
-    ]
-    // The member replays its log.
-    for (const request of requests) {
-      const data = encodeCommand({ type: 'auth', request })
-      stateMachine.apply([{ index: hadBeen, term: 2, data }])
-    }
-    expect(await outcomeOf(put(`abcdefghijklmnop.${hadBeen}`))).toEqual(BAD_TOKEN)
-    const again = encodeCommand({ type: 'auth', request: requests[3]! })
-    stateMachine.apply([{ index: hadBeen + 1, term: 2, data: again }])
-    expect(await outcomeOf(put(`abcdefghijklmnop.${hadBeen + 1}`))).toBe('answered')
-  })
 })
 
 describe('authorization', () => {

@@ -6,7 +6,7 @@ import { startHarness } from '../../support/harness.ts'
 
 const PATH = 'coracle.Inspection/Limits'
 
-test('a late Limits response from another member is cached for the next request', async () => {
+test('a slow member gets one Limits request, and its late response is cached', async () => {
   const pending: ((answer: ForwardedAnswer) => void)[] = []
   await using harness = await startHarness({
     forward: () => new Promise((resolve) => pending.push(resolve)),
@@ -19,6 +19,8 @@ test('a late Limits response from another member is cached for the next request'
   })
   await using client = etcdClient({ endpoints: harness.address, timeoutMs: Infinity })
   await client.raw.call(PATH, {})
+  await client.raw.call(PATH, {})
+  expect(pending).toHaveLength(1)
   const limits = { max_txn_ops: 20, max_request_bytes: 20_000 }
   pending[0]!({ response: codecsOf(PATH).responses.encode(limits) })
   expect(await client.raw.call(PATH, {})).toMatchObject(limits)
