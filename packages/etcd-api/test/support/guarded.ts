@@ -48,6 +48,7 @@ export async function startWithAuth(options: Partial<EtcdServerOptions> = {}): P
 
 /** Skips the password check, because starting its thread takes longer than most tests. */
 async function issueSimpleToken({ node, stateMachine }: Harness, user: string): Promise<string> {
+  await node.read()
   const { revision } = stateMachine.auth
   const request = { type: 'authenticate', user, revision, secret: user.padEnd(16, 'x') } as const
   const { result } = await node.propose(encodeCommand({ type: 'auth', request }))

@@ -90,8 +90,8 @@ describe('transient errors during watch creation', () => {
       node.hold()
     })
     const other = outcomeOf(harness.client.call('KV/Range', { key }))
-    // The member makes one read of its own at startup.
-    await harness.node.holding(2)
+    // The member makes two reads of its own at startup.
+    await harness.node.holding(3)
     using watch = harness.client.duplex('Watch/Watch')
     watch.send(create)
     expect(await outcomeOf(watch.next())).toMatchObject({ code: 14 })
