@@ -7,12 +7,8 @@ import { bootstrapFromState, type Storage } from '@coracle/raft-core'
 import { ClassicLevel } from 'classic-level'
 import { beforeEach, expect, test, vi } from 'vitest'
 import type { Engine } from '../src/engine.ts'
-import {
-  levelStorage,
-  type SharedLevelStorage,
-  sharedLevelStorage,
-  sharedStorageOn,
-} from '../src/index.ts'
+import { levelStorage, type SharedLevelStorage, sharedLevelStorage } from '../src/index.ts'
+import { sharedStorageOn } from '../src/internal.ts'
 import { dataKeys, groupKey } from '../src/keys.ts'
 
 /** The size from which a deletion forces a compaction. */
