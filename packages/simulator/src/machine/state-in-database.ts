@@ -62,7 +62,8 @@ export class StateInDatabase {
   repeatableIndex: LogIndex = 0
   #hasFaults = true
   readonly #parts: Parts
-  readonly #hanging: (() => void)[] = []
+  #endHangs = (): void => {}
+  readonly #hangsEnded = new Promise<void>((resolve) => (this.#endHangs = resolve))
 
   constructor(parts: Parts) {
     const { random, isLate } = parts
@@ -104,13 +105,13 @@ export class StateInDatabase {
     return true
   }
 
-  /** Resolves when `endHangs` is called. */
+  /** Resolves once `endHangs` has been called, because a slow copy may reach its hang only later. */
   hang(): Promise<void> {
-    return new Promise((resolve) => this.#hanging.push(resolve))
+    return this.#hangsEnded
   }
 
   endHangs(): void {
-    for (const resume of this.#hanging.splice(0)) resume()
+    this.#endHangs()
   }
 
   /** Makes the storage run out of space during some copies and transfers, and checks each discarded snapshot. */
