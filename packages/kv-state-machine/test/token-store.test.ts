@@ -87,6 +87,16 @@ describe('replicated tokens', () => {
     expect(kept()).toEqual(['bob'])
   })
 
+  test('observers are notified of new tokens, but not of renewed or rejected ones', () => {
+    const received: unknown[] = []
+    const observer = { authenticated() {}, credentialsChanged() {}, reset() {} }
+    machine.followAuth(observer)
+    machine.followAuth({ ...observer, tokensAdded: (...args) => void received.push(args) })
+    keep([tokenOf('root')], { revision: machine.auth.revision - 1 })
+    keep([tokenOf('ann', 2_000), tokenOf('root')], { now: 500 })
+    expect(received).toEqual([[[tokenOf('root')], 500]])
+  })
+
   test('a non-root user cannot store tokens', () => {
     const request = {
       type: 'keep-tokens',
