@@ -153,8 +153,8 @@ const TYPED_PROGRAM = `
   import type { EtcdClient } from '@coracle/etcd-client'
   import { defineMachine, startReplica } from '@coracle/replica'
   import { database, table, typed } from '@coracle/tables'
-  import type { Writer as One } from './node_modules/@coracle/raft-core/cjs/codec/index.js'
-  import type { Writer as Other } from './copy/codec/index.js'
+  import type { Writer as One } from './node_modules/@coracle/raft-core/cjs/internal.js'
+  import type { Writer as Other } from './copy/internal.js'
 
   export const passClassWithPrivateFields = (writer: One): Other => writer
 
