@@ -32,7 +32,6 @@ const options = {
   secret: SECRET,
   storage,
   transport: grpcTransport,
-  tickMs: 40,
   // Keep restarts fast by limiting the idempotency keys to load and the log entries to replay.
   idempotencyMs: 60_000,
   snapshotEntries: 1_000,
