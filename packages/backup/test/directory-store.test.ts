@@ -1,6 +1,8 @@
+import fs from 'node:fs'
 import { mkdtemp, rm } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
+import { buffer } from 'node:stream/consumers'
 import { expect, onTestFinished, test, vi } from 'vitest'
 import { directoryStore } from '../src/store/directory.ts'
 
@@ -17,4 +19,14 @@ test("a write does not delete a concurrent write's file if the clock is ahead", 
     yield Uint8Array.of(3)
   }
   expect(await store.write('first', interleaved(), signal)).toBe(2)
+})
+
+test('a read whose signal has already aborted opens no file', async () => {
+  const open = vi.spyOn(fs, 'open')
+  onTestFinished(() => open.mockRestore())
+  using store = directoryStore(import.meta.dirname)
+  await buffer(store.read('support.ts', new AbortController().signal))
+  expect(open).toHaveBeenCalledOnce()
+  await expect(buffer(store.read('support.ts', AbortSignal.abort()))).rejects.toThrow('aborted')
+  expect(open).toHaveBeenCalledOnce()
 })

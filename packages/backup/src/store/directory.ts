@@ -40,6 +40,8 @@ export function directoryStore(path: string, scratch: string = tmpdir()): Store 
     list: (options, signal) => translateErrors(listFiles({ root, scratch }, options, signal)),
     listTopLevel: (signal) => translateErrors(listTopLevel(root, signal)),
     async *read(name, signal) {
+      // Node never closes the file of a stream whose signal has already aborted.
+      signal.throwIfAborted()
       try {
         yield* createReadStream(join(root, name), { highWaterMark: CHUNK_BYTES, signal })
       } catch (error) {
