@@ -36,7 +36,6 @@ interface Versions {
 const CACHE_BYTES = 16 << 20
 /** Approximate heap size of a cache entry, excluding its characters. */
 const ENTRY_BYTES = 200
-const NOT_ASCII = /[\x80-\uffff]/
 
 const MAX_BUFFERED_KEY = 256
 /** One scratch buffer per key length, which avoids allocating a view for each key. */
@@ -151,7 +150,7 @@ function findVersions(of: Readable, lookup: Lookup): Versions | null {
 }
 
 function encodeKey(text: string): Key {
-  return NOT_ASCII.test(text) ? toKey(encoder.encode(text)) : text
+  return toKey(encoder.encode(text))
 }
 
 /**
