@@ -1,4 +1,5 @@
 /** Tests for `exportRows` and `importRows`. */
+import { createReadStream } from 'node:fs'
 import { PassThrough } from 'node:stream'
 import { expect, test } from 'vitest'
 import { z } from 'zod'
@@ -196,4 +197,27 @@ test('invalid import and export arguments cause descriptive errors', async () =>
   await expect(db.importRows('any', [], { fromLine: 0 })).rejects.toThrow('fromLine')
   await expect(db.transaction(() => db.importRows('any', []))).rejects.toThrow('cannot be nested')
   await expect(db.read(() => db.exportRows('any'))).rejects.toThrow('cannot be nested')
+})
+
+test.each(['', '.missing'])('a rejected import closes its file stream (%j)', async (suffix) => {
+  const [db, closedDb] = [fixture.open(TABLES), fixture.open(TABLES)]
+  await closedDb.close()
+  for (const [target, name, options, message] of [
+    [db, 'jobs', {}, 'not a table'],
+    [db, 'any', { fromLine: 0 }, 'fromLine'],
+    [closedDb, 'any', {}, 'closed'],
+  ] as const) {
+    const stream = createReadStream(import.meta.filename + suffix)
+    const closed = new Promise<void>((resolve) => stream.on('close', resolve))
+    await expect(target.importRows(name as never, stream, options)).rejects.toThrow(message)
+    expect(stream.destroyed).toBe(true)
+    await closed
+  }
+})
+
+test('a rejected import leaves another kind of stream unread', async () => {
+  const db = fixture.open(TABLES)
+  const stream = new PassThrough().end(user(1))
+  await expect(db.importRows('users', stream, { fromLine: 0 })).rejects.toThrow('fromLine')
+  expect(await db.importRows('users', stream)).toBe(1)
 })
