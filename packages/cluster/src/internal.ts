@@ -5,7 +5,7 @@
  */
 export { BackupReader } from './data/backup-format.ts'
 export { findFormat, findPacking } from './data/backup-kinds.ts'
-export { unpackBackup } from './data/backup-source.ts'
+export { closeFileStream, unpackBackup } from './data/backup-source.ts'
 export { loggedDiskSpace } from './data/disk-space.ts'
 export { checkEmpty, restoreSnapshot } from './data/offline.ts'
 export { fileWatcher } from './file-watcher.ts'

@@ -8,7 +8,12 @@ import {
   type RecoverOptions,
   type RestoreOptions,
 } from '@coracle/cluster'
-import { checkEmpty, restoreSnapshot, unpackBackup } from '@coracle/cluster/internal'
+import {
+  checkEmpty,
+  closeFileStream,
+  restoreSnapshot,
+  unpackBackup,
+} from '@coracle/cluster/internal'
 import { bumpRevision as bumpKvRevision, type KvContents } from '@coracle/kv-state-machine'
 import {
   encodeCheckedTerm,
@@ -64,10 +69,16 @@ export async function restoreEmbedded(
   backup: BackupSource,
   options: RestoreEmbeddedOptions,
 ): Promise<BackupInfo> {
-  checkObject('options', options)
+  let directory: string
+  try {
+    checkObject('options', options)
+    checkBumps({ bumpRevision: options.bumpRevision, bumpTerm: options.bumpTerm })
+    directory = resolveLocation(options.location)
+  } catch (error) {
+    closeFileStream(backup)
+    throw error
+  }
   const { bumpRevision, ...others } = options
-  checkBumps({ bumpRevision, bumpTerm: others.bumpTerm })
-  const directory = resolveLocation(options.location)
   await using source = await unpackBackup(backup)
   const location = await locateEmptyLog(directory)
   await using copy = await spool(source, directory)

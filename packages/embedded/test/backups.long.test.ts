@@ -1,5 +1,5 @@
 import { createReadStream } from 'node:fs'
-import { readdir } from 'node:fs/promises'
+import { readdir, writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import { buffer } from 'node:stream/consumers'
 import { gzipSync } from 'node:zlib'
@@ -115,6 +115,17 @@ test('restore rejects a missing file or a path string', async () => {
   const path = join(location, 'missing')
   await expect(restoreEmbedded(createReadStream(path), { location })).rejects.toThrow('ENOENT')
   await expect(restoreEmbedded(path as never, { location })).rejects.toThrow('createReadStream')
+})
+
+test.for(['backup', 'missing'])('a rejected option closes the file stream (%s)', async (name) => {
+  const location = await newDirectory()
+  await writeFile(join(location, 'backup'), new Uint8Array(1 << 20))
+  const stream = createReadStream(join(location, name))
+  const closed = new Promise<void>((resolve) => stream.on('close', resolve))
+  const restoring = restoreEmbedded(stream, { location, bumpRevision: -1 })
+  await expect(restoring).rejects.toThrow('bumpRevision')
+  expect(stream.destroyed).toBe(true)
+  await closed
 })
 
 test('recovery bumps the revision, including on members that join later', async () => {

@@ -1,3 +1,4 @@
+import { createReadStream } from 'node:fs'
 import { buffer } from 'node:stream/consumers'
 import { startMember } from '@coracle/cluster'
 import { memoryDisk } from '@coracle/storage-memory'
@@ -34,6 +35,14 @@ test('readBackup() and restoreBackup() throw a descriptive error for a key-value
     await expect(readBackup(counter, backup)).rejects.toThrow('backup of a key-value server')
     await expect(restoreBackup(backup, { location })).rejects.toThrow('with restoreEmbedded')
   }
+})
+
+test.each(['', '.missing'])('a rejected machine closes the file stream (%j)', async (suffix) => {
+  const stream = createReadStream(import.meta.filename + suffix)
+  const closed = new Promise<void>((resolve) => stream.on('close', resolve))
+  await expect(readBackup(null as never, stream)).rejects.toThrow(TypeError)
+  expect(stream.destroyed).toBe(true)
+  await closed
 })
 
 test('lead() resolves normally when the replica is closed', async () => {

@@ -1,4 +1,5 @@
 /** Normalises backup input, which may be arbitrarily chunked and gzip-compressed. */
+import { ReadStream } from 'node:fs'
 import { pipeline } from 'node:stream'
 import { createGunzip } from 'node:zlib'
 import { checkBytes, wrongType } from '@coracle/raft-core/checks'
@@ -38,6 +39,16 @@ export async function unpackBackup(
     await close()
     throw error
   }
+}
+
+/**
+ * Closes the file stream of a call that was rejected. An unread stream would keep its file open, or
+ * crash the process if the file is missing. Other streams stay open, because the caller may still
+ * need them, for example to answer an HTTP request.
+ */
+export function closeFileStream(source: BackupSource): void {
+  // The call already rejects with its own error.
+  if (source instanceof ReadStream) source.on('error', () => {}).destroy()
 }
 
 async function* toChunks(source: BackupSource): AsyncGenerator<Uint8Array> {

@@ -1,5 +1,5 @@
 import type { BackupInfo, BackupSource, RestoreOptions } from '@coracle/cluster'
-import { BackupReader, restoreSnapshot } from '@coracle/cluster/internal'
+import { BackupReader, closeFileStream, restoreSnapshot } from '@coracle/cluster/internal'
 import { LocalState } from '../local/local-state.ts'
 import { type Machine, Versions } from '../machine.ts'
 import { resolveSettings } from '../options.ts'
@@ -17,9 +17,15 @@ export async function readBackup<State extends object, Own>(
   machine: Machine<State, Own>,
   backup: BackupSource,
 ): Promise<BackupInfo & { readonly state: State }> {
-  const versions = new Versions(machine)
-  const { settings } = resolveSettings({})
-  const local = new LocalState(versions, describeRelease(versions, settings), settings)
+  let local: LocalState
+  try {
+    const versions = new Versions(machine)
+    const { settings } = resolveSettings({})
+    local = new LocalState(versions, describeRelease(versions, settings), settings)
+  } catch (error) {
+    closeFileStream(backup)
+    throw error
+  }
   await using reader = new BackupReader(backup)
   const info = await reader.readInfo('replica')
   await local.restore(reader.readSnapshot())
