@@ -8,3 +8,8 @@ test('the backup simulation finds no violations and is deterministic for a given
   expect(report.coverage['restore: complete']).toBeGreaterThan(0)
   expect(await run()).toEqual(report)
 })
+
+test('an outage that is longer than the retention period is not a violation', async () => {
+  const { violation } = await simulateBackup({ seed: 118_998_636, traceLines: 0 })
+  expect(violation).toBeNull()
+})

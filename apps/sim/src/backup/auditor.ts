@@ -130,6 +130,12 @@ export class Auditor {
     return !backup.mayBeStale
   }
 
+  /** The retention period counts back from the previous full backup, even after a clock jump. */
+  mustRetain(time: number): boolean {
+    const { world, bucket, clocks } = this.#deployment
+    return time - clocks.behindMs > (bucket.fullBackupTimes.at(-2) ?? 0) - world.plan.keepMs
+  }
+
   /** Whether the status has a time that is not in the future, as after a clock correction. */
   async isStatusTimeValid(): Promise<boolean> {
     const { world, history } = this.#deployment
@@ -220,11 +226,9 @@ export class Auditor {
     await this.#expectRestorable('honest coverage', { ...first, revision })
   }
 
-  /** The retention period counts back from the previous full backup, even after a clock jump. */
   async #checkRetention(): Promise<void> {
-    const { world, bucket, clocks } = this.#deployment
-    const cutoff = (bucket.fullBackupTimes.at(-2) ?? 0) - world.plan.keepMs
-    const kept = this.#promised.filter(({ savedAt }) => savedAt - clocks.behindMs > cutoff)
+    const { world } = this.#deployment
+    const kept = this.#promised.filter(({ savedAt }) => this.mustRetain(savedAt))
     const [oldest] = kept
     if (oldest === undefined) return
     for (const { moment } of new Set([oldest, world.random.pick(kept)]))

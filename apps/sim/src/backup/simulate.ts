@@ -107,7 +107,10 @@ async function idleThroughOutage(
   await deployment.untilHealthy()
   // A new timeline leaves a gap before its first full backup.
   if ((await deployment.untilSaved()) !== timeline) return
-  await untilAudited(deployment, 'the idle period is covered', () => auditor.checkTime(time))
+  // An outage can last longer than the retention period.
+  const isCovered = async (): Promise<boolean> =>
+    (await auditor.checkTime(time)) || !auditor.mustRetain(time)
+  await untilAudited(deployment, 'the idle period is covered', isCovered)
 }
 
 /** Repeats a check once per backup interval until it returns true. */
