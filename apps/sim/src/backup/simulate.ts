@@ -108,9 +108,8 @@ async function idleThroughOutage(
   // A new timeline leaves a gap before its first full backup.
   if ((await deployment.untilSaved()) !== timeline) return
   // An outage can last longer than the retention period.
-  const isCovered = async (): Promise<boolean> =>
-    (await auditor.checkTime(time)) || !auditor.mustRetain(time)
-  await untilAudited(deployment, 'the idle period is covered', isCovered)
+  if (!auditor.mustRetain(time)) return
+  await untilAudited(deployment, 'the idle period is covered', () => auditor.checkTime(time))
 }
 
 /** Repeats a check once per backup interval until it returns true. */
