@@ -10,6 +10,9 @@
  *    after a wipe.
  * 5. After the write, every majority that has its data can elect a leader by itself.
  *
+ * The model also covers restored members. A wipe is then a second restore, and the entry with the cluster ID
+ * stands for the first entry after the backup.
+ *
  * Three initial members crash at any time. Two of them are also wiped at any time, and restart with the same ID.
  * After the write, some member keeps the commit index that covers the cluster ID. Any message can be lost, and
  * any reply delayed. An election that began before a wipe expires before the wiped member is back.

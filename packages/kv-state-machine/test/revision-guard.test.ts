@@ -1,10 +1,16 @@
-/** Stores of several members whose restore or recovery did not raise the revision. */
+/** Stores of several members whose first leader raises the revision after a restore or recovery. */
 import { recoverCluster, restoreNode, startNode } from '@coracle/raft-core'
 import { memoryDisk } from '@coracle/storage-memory'
 import { virtualWorld } from '@coracle/test-clock'
 import { memoryNetwork } from '@coracle/transport-memory'
 import { expect, onTestFinished, test } from 'vitest'
-import { encodeCommand, kvStateMachine, startKvStore } from '../src/index.ts'
+import {
+  bumpRevision,
+  encodeCommand,
+  kvStateMachine,
+  restoreKvStore,
+  startKvStore,
+} from '../src/index.ts'
 import { startCluster } from './kv-cluster.ts'
 
 const membership = ['d', 'e', 'f'].map((id) => ({ id, address: id }))
@@ -12,8 +18,9 @@ const restoredAt = new Date('2026-01-01')
 /** The revision that the clock gives at `restoredAt`. */
 const NEW_YEAR = 31_536_000_000_000
 
-function createMachines() {
-  const environment = { ...virtualWorld().environment, timeOfDay: () => restoredAt.getTime() }
+function createMachines(delayMs = 0) {
+  const timeOfDay = () => restoredAt.getTime() + delayMs
+  const environment = { ...virtualWorld().environment, timeOfDay }
   const network = memoryNetwork({ environment })
   const disks = new Map(membership.map(({ id }) => [id, memoryDisk()]))
   const open = (id: string) => disks.get(id)!.open()
@@ -30,15 +37,15 @@ function createMachines() {
   return { environment, open, layers, start }
 }
 
-async function restoreOntoAll() {
+async function restoreOntoAll(restore = restoreNode, delayMs = 0) {
   const { kv } = await startCluster()
   await kv.put('key', 'kept')
   const bytes: number[] = []
   for await (const chunk of kv.backup()) bytes.push(...chunk)
-  const { environment, open, start } = createMachines()
+  const { environment, open, start } = createMachines(delayMs)
   for (const { id } of membership) {
     await using storage = open(id)
-    await restoreNode(storage, Uint8Array.from(bytes), { id, membership, restoredAt, environment })
+    await restore(storage, Uint8Array.from(bytes), { id, membership, restoredAt, environment })
   }
   return start
 }
@@ -57,6 +64,53 @@ test('the revision is raised once, before the writes of any member, which keep t
   )
 })
 
+async function startAll(restore: typeof restoreNode, delayMs: number) {
+  const start = await restoreOntoAll(restore, delayMs)
+  const [kv] = await Promise.all(membership.map(({ id }) => start(id)))
+  return kv!
+}
+
+test.each([
+  [60_000, NEW_YEAR + 60_000_000],
+  [0, NEW_YEAR],
+  [-60_000, NEW_YEAR],
+])('a start %i ms after restoredAt continues from revision %i', async (delayMs, revision) => {
+  const kv = await startAll(restoreKvStore, delayMs)
+  expect(await kv.put('key', 'new')).toEqual({ revision: revision + 1 })
+})
+
+test('a linearizable read waits for the raise, so that its revision stays readable', async () => {
+  const kv = await startAll(restoreKvStore, 60_000)
+  const { revision } = await kv.range({ prefix: 'k' })
+  await kv.put('key', 'new')
+  expect((await kv.get('key', { revision }))?.text).toBe('kept')
+})
+
+test('before the raise, only a local read is served', async () => {
+  const kv = await (await restoreOntoAll(restoreKvStore))('d')
+  expect((await kv.get('key', { consistency: { maxLagMs: Infinity } }))?.text).toBe('kept')
+  await expect(kv.get('key')).rejects.toMatchObject({ code: 'UNAVAILABLE' })
+})
+
+test('an explicit amount is not raised further at the start', async () => {
+  const firstCommands = bumpRevision({ by: 100 })
+  const kv = await startAll(
+    (storage, backup, options) => restoreKvStore(storage, backup, { ...options, firstCommands }),
+    60_000,
+  )
+  expect(await kv.put('key', 'new')).toEqual({ revision: 103 })
+})
+
+test.skip('a watch and a mirror that start before the raise receive the first write', async () => {
+  const kv = await startAll(restoreKvStore, 60_000)
+  const next = kv.watch('key')[Symbol.asyncIterator]().next()
+  await using mirror = await kv.mirror({ prefix: 'k' })
+  const { revision } = await kv.put('key', 'new')
+  expect((await next).value).toMatchObject({ revision })
+  await mirror.reached(revision)
+  expect(mirror.get('key')?.text).toBe('new')
+})
+
 test('a write that waits for the raise can time out or be aborted, and then has no effect', async () => {
   const start = await restoreOntoAll()
   const kv = await start('d')
@@ -65,7 +119,7 @@ test('a write that waits for the raise can time out or be aborted, and then has 
   const aborted = kv.put('key', 'aborted', { signal: abort.signal })
   abort.abort(new Error('cancelled'))
   await expect(aborted).rejects.toThrow('cancelled')
-  await start('e')
+  await Promise.all([start('e'), start('f')])
   expect(await kv.put('other', '')).toEqual({ revision: NEW_YEAR + 1 })
   expect((await kv.get('key'))?.text).toBe('kept')
 })

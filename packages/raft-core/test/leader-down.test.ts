@@ -3,7 +3,7 @@ import { describe, expect, test } from 'vitest'
 import type { NodeId } from '../src/types.ts'
 import { Cluster, from, ofType, to } from './support/cluster.ts'
 import { heartbeat, preVote, requestVote, voters } from './support/messages.ts'
-import { Server, server, type ServerOptions } from './support/server.ts'
+import { founded, Server, server, type ServerOptions } from './support/server.ts'
 
 const THREE = ['a', 'b', 'c']
 const FIVE = ['a', 'b', 'c', 'd', 'e']
@@ -163,10 +163,12 @@ describe('a peer-down report', () => {
 })
 
 test('a node stops blocking lower-ranked candidates after one election timeout', () => {
-  const a = follower()
+  const a = founded({ term: 2 })
+  a.receive(heartbeat({ from: 'b', term: 2 }))
   a.input((raft) => raft.peerDown('b'))
   const { lastIndex } = a.raft
-  const asking = preVote({ from: 'c', term: 2, last: [a.raft.termAt(lastIndex), lastIndex] })
+  const last = [a.raft.termAt(lastIndex), lastIndex] as const
+  const asking = { ...preVote({ from: 'c', term: 2, last }), clusterId: 1 }
   a.tick(9)
   expect(a.receive(asking)).toMatchObject([{ granted: false }, { type: 'pre-vote', to: 'c' }])
   a.tick(1)

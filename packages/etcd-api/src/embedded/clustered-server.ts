@@ -132,7 +132,7 @@ export async function startClusteredServer<Started extends StartedMember>(
     )
     const requestTimeoutMs = requestTimeoutTicks * tickMs
     const guarded = { node, stateMachine, environment, requestTimeoutMs, joinsAutomatically: true }
-    const propose = await guardRevisions(guarded, {})
+    const { propose } = await guardRevisions(guarded, {})
     server = await serveEtcd({
       defragment: async () => await started.defragment?.(),
       ...others,

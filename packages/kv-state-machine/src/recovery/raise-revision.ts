@@ -22,18 +22,25 @@ const MAX_LEAD = 100_000_000_000
 /**
  * Returns the first revision of a restored cluster: `last + bump` if `bump` is given, otherwise a
  * clock-derived value above `last`.
- *
- * Older releases do not switch to the slower rate at `SLOWDOWN_MS`. If an older release has
- * restored this cluster since that date, this function also uses the faster rate, to avoid reusing
- * revisions.
  */
 export function raiseRevision(
   last: number,
   bump: number | undefined,
   environment: Environment,
 ): number {
+  return raiseTo(revisionByClock(last, environment), last, bump)
+}
+
+/**
+ * Returns the revision that corresponds to the current time, which can be below `last`.
+ *
+ * Older releases do not switch to the slower rate at `SLOWDOWN_MS`. If an older release has
+ * restored this cluster since that date, this function also uses the faster rate, to avoid reusing
+ * revisions.
+ */
+export function revisionByClock(last: number, environment: Environment): number {
   const nowMs = environment.timeOfDay?.() ?? 0
   const slowMs = Math.max(0, nowMs - SLOWDOWN_MS)
   const slow = counterAt(nowMs - slowMs) + Math.floor(slowMs * SLOW_COUNTS_PER_MS)
-  return raiseTo(last - slow > MAX_LEAD ? counterAt(nowMs) : slow, last, bump)
+  return last - slow > MAX_LEAD ? counterAt(nowMs) : slow
 }

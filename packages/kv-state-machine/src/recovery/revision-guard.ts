@@ -1,6 +1,6 @@
 /**
- * Raises the revision of a store that was recovered or restored without `bumpRevision()`, and holds back
- * its writes until then. The command adds an amount to the revision, so only the leader proposes it.
+ * Raises the revision of a store that was recovered or restored without `bumpRevision()`, or with `restoredAt`,
+ * and holds back its requests until then. The command adds an amount to the revision, so only the leader proposes it.
  */
 import {
   type Environment,
@@ -10,6 +10,7 @@ import {
   type Waiting,
 } from '@coracle/raft-core'
 import { onAbort, runAfter, sleep } from '@coracle/raft-core/internal'
+import { readRecord } from '../cluster/record-codec.ts'
 import { encodeCommand, ownCommand } from '../commands/command-codec.ts'
 import type { KvResult } from '../commands/types.ts'
 import type { KvStateMachine } from '../machine/contract.ts'
@@ -19,10 +20,11 @@ import {
   hasTermJumped,
   MIN_CLOCK_COUNTER,
   mayReuseRevisions,
+  UNCHECKED_TERM,
 } from './checked-term.ts'
-import { raiseRevision } from './raise-revision.ts'
+import { raiseRevision, revisionByClock } from './raise-revision.ts'
 
-type Propose = RaftNode<KvResult>['propose']
+type GuardedCalls = Pick<RaftNode<KvResult>, 'propose' | 'read'>
 
 interface Parts {
   readonly node: RaftNode<KvResult>
@@ -33,26 +35,36 @@ interface Parts {
   readonly joinsAutomatically: boolean
 }
 
+type TimeoutCode = 'PROPOSAL_DROPPED' | 'UNAVAILABLE'
+
 const POLL_MS = 20
 
 /**
- * Returns the function with which the store proposes its writes. If the node is the only member, the
+ * Returns the functions with which the store writes and reads. If the node is the only member, the
  * revision is raised before this resolves. Otherwise that needs a quorum, for which a start must not wait.
  */
-export async function guardRevisions(parts: Parts, waiting: Waiting): Promise<Propose> {
+export async function guardRevisions(parts: Parts, waiting: Waiting): Promise<GuardedCalls> {
   const { node, stateMachine } = parts
   if (!hasTermJumped(stateMachine, node.status().term))
-    return (command, options) => node.propose(command, options)
+    return { propose: node.propose.bind(node), read: node.read.bind(node) }
   const guard = new RevisionGuard(parts)
   await guard.start(waiting)
-  return (command, options) => guard.propose(command, options)
+  return {
+    propose: (command, options) =>
+      guard.hold(() => node.propose(command, options), options, 'PROPOSAL_DROPPED'),
+    // The raise compacts the history, so a client could not continue from an earlier read's revision.
+    read: (options) =>
+      typeof options?.consistency === 'object'
+        ? node.read(options)
+        : guard.hold(() => node.read(options), options, 'UNAVAILABLE'),
+  }
 }
 
 class RevisionGuard {
   readonly #parts: Parts
   readonly #term: number
   readonly #isAlone: boolean
-  /** Each function proposes one write. The store limits their number. */
+  /** Each function sends one request. They expire, and the store limits the number of writes. */
   readonly #held = new Set<() => void>()
   #isOpen = false
   #failure: unknown = null
@@ -74,10 +86,15 @@ class RevisionGuard {
     )
   }
 
-  propose(...[command, options]: Parameters<Propose>): ReturnType<Propose> {
-    const { node, environment, requestTimeoutMs } = this.#parts
+  /** Sends a request once the revision is raised. After the request timeout, rejects with `code`. */
+  hold<Value>(
+    request: () => Promise<Value>,
+    options: Waiting | undefined,
+    code: TimeoutCode,
+  ): Promise<Value> {
+    const { environment, requestTimeoutMs } = this.#parts
     this.#openIfRaised()
-    if (this.#isOpen) return node.propose(command, options)
+    if (this.#isOpen) return request()
     return new Promise((resolve, reject) => {
       const signal = options?.signal
       signal?.throwIfAborted()
@@ -86,9 +103,9 @@ class RevisionGuard {
         for (const cancel of cancellations) cancel()
         settle()
       }
-      const send = end(() => resolve(node.propose(command, options)))
+      const send = end(() => resolve(request()))
       const abort = end(() => reject(signal?.reason))
-      const expire = end(() => reject(this.#failure ?? notRaised()))
+      const expire = end(() => reject(this.#failure ?? notRaised(code)))
       const cancellations = [
         environment.every(POLL_MS, () => this.#openIfRaised()),
         onAbort(signal, abort),
@@ -132,8 +149,7 @@ class RevisionGuard {
     const request = { compare: [], success: [], failure: [] }
     await node.propose(ownCommand(encodeCommand({ type: 'txn', request })), waiting)
     if (this.#mustRaise()) {
-      const { revision } = stateMachine
-      const amount = raiseRevision(revision, undefined, environment) - revision
+      const amount = nextRevision(stateMachine, environment) - stateMachine.revision
       const commands = encodeBump(amount, stateMachine.alarms())
       await Promise.all(commands.map((command) => node.propose(command, waiting)))
     }
@@ -142,10 +158,18 @@ class RevisionGuard {
   }
 }
 
-function notRaised(): RaftError {
+function nextRevision(stateMachine: KvStateMachine, environment: Environment): number {
+  const { revision } = stateMachine
+  // If the restore has raised it, a constant step would overtake the clock, from which the next restore starts.
+  return readRecord(stateMachine, 'checkedTerm')?.term === UNCHECKED_TERM
+    ? Math.max(revision, revisionByClock(revision, environment))
+    : raiseRevision(revision, undefined, environment)
+}
+
+function notRaised(code: TimeoutCode): RaftError {
   return new RaftError(
-    'PROPOSAL_DROPPED',
-    'the write was not applied, because the store was recovered or restored, and no leader has ' +
-      'raised its revision yet. Retry once a majority of the members is running',
+    code,
+    'the request had no effect, because the store was recovered or restored, and no leader has raised ' +
+      'its revision yet. Start all restored members, and retry',
   )
 }

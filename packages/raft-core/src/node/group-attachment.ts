@@ -22,6 +22,7 @@ interface Dependencies {
     readonly isOpen: boolean
     readonly hasRequests: boolean
     readonly backupNeedsTicks: boolean
+    confirmLog(): void
     releaseMemory(): void
     backup(options: BackupOptions): AsyncIterable<Uint8Array>
     close(options: { readonly handOver: boolean }): Promise<void>
@@ -74,6 +75,7 @@ export class GroupAttachment {
     raft.passIdleTime(environment.now())
     if (!isPaused) return ticker.start()
     ticker.stop()
+    loop.confirmLog()
     loop.releaseMemory()
   }
 }

@@ -123,6 +123,10 @@ export class CheckedRaft extends Raft {
     this.#checked(super.saveCommitIndex(atLeast))
   }
 
+  override idleWrite(): AppendBatch | null {
+    return this.#checked(super.idleWrite())
+  }
+
   override finalWrite(): AppendBatch | null {
     return this.#checked(super.finalWrite())
   }

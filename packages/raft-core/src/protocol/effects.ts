@@ -1,8 +1,9 @@
 import type { AppendBatch } from '../contracts/storage.ts'
 import { assert } from '../errors.ts'
 import type { Message } from '../messages.ts'
-import type { NodeId, Peer, Term } from '../types.ts'
+import type { HardState, NodeId, Peer, Term } from '../types.ts'
 import type { FetchWork, ReadOutcome } from './pending-effects.ts'
+import { RESTORE_MARK } from './restore-mark.ts'
 import type { RaftState } from './state.ts'
 
 export type { FetchWork, ReadOutcome } from './pending-effects.ts'
@@ -107,9 +108,7 @@ function takeWrite(raft: RaftState): AppendBatch {
   const entries = log.takeUnsaved()
   const commitMoved = raft.commitIndex !== effects.savedCommitIndex
   const hardState =
-    effects.hardStateChanged || (commitMoved && entries.length > 0)
-      ? { term: raft.term, votedFor: raft.votedFor, commitIndex: raft.commitIndex }
-      : null
+    effects.hardStateChanged || (commitMoved && entries.length > 0) ? hardStateOf(raft) : null
   const batch: AppendBatch = {
     reset: effects.reset,
     entries,
@@ -131,6 +130,23 @@ function takeWrite(raft: RaftState): AppendBatch {
   effects.ownerChanged = false
   effects.reset = null
   return batch
+}
+
+function hardStateOf(raft: RaftState): HardState {
+  const mark = raft.commitIndex === raft.restoredIndex ? RESTORE_MARK : 0
+  return { term: raft.term, votedFor: raft.votedFor, commitIndex: raft.commitIndex + mark }
+}
+
+/**
+ * Returns a write that only saves the commit index, or null if it is already saved or another write is
+ * pending. Nothing waits for it, so the caller need not report its completion, but must keep the writes in order.
+ */
+export function takeIdleWrite(raft: RaftState): AppendBatch | null {
+  const { effects, commitIndex } = raft
+  if (effects.savedCommitIndex >= commitIndex || effects.writing !== null || isUnsaved(raft))
+    return null
+  effects.savedCommitIndex = commitIndex
+  return { reset: null, entries: [], hardState: hardStateOf(raft) }
 }
 
 /**

@@ -2,8 +2,8 @@ import type { IdleQueries } from '../contracts/idle-queries.ts'
 import { DEFAULT_PRIORITY } from '../options.ts'
 import type { NodeId } from '../types.ts'
 import { hasOtherAddress } from './address-change.ts'
-import { CLUSTER_ID_INDEX } from './cluster-id.ts'
 import { isUnsaved } from './effects.ts'
+import { foundingIndex } from './founding.ts'
 import { reportedPriority } from './health.ts'
 import { ticksUntilTransfer, tickTransferHistory } from './priority.ts'
 import { isFollowing } from './progress.ts'
@@ -31,7 +31,7 @@ export function isIdle(raft: RaftState): boolean {
   if (raft.appliedIndex < log.lastIndex || raft.leader === null || options.reads === 'lease')
     return false
   if (raft.effects.writing !== null || isUnsaved(raft) || log.last.term < raft.term) return false
-  if (ticksUntilWork(raft) <= 0 || raft.effects.savedCommitIndex < CLUSTER_ID_INDEX) return false
+  if (ticksUntilWork(raft) <= 0 || raft.effects.savedCommitIndex < foundingIndex(raft)) return false
   if (address !== null && hasOtherAddress(raft, raft.id, address)) return false
   if (membership(raft).outgoing.length > 0 || raft.removedSenders.size > 0) return false
   return raft.role !== 'leader' || isIdleLeader(raft)

@@ -1,6 +1,7 @@
 import type { Stored } from '../contracts/storage.ts'
 import { assert } from '../errors.ts'
 import type { LogIndex, NodeId, Position, Term } from '../types.ts'
+import { storedCommitIndex } from './restore-mark.ts'
 import type { RaftState } from './state.ts'
 
 /**
@@ -137,7 +138,7 @@ export function checkStart(stored: Stored, after: Readonly<RaftState>): void {
   assert(after.term >= hardState.term, 'a term survives a restart')
   if (after.term === hardState.term && hardState.votedFor !== null)
     assert(after.votedFor === hardState.votedFor, 'a vote survives a restart')
-  assert(after.commitIndex >= hardState.commitIndex, 'the commit index survives a restart')
+  assert(after.commitIndex >= storedCommitIndex(stored), 'the commit index survives a restart')
   if (snapshot !== null)
     assert(after.log.matches(snapshot.position), 'the log continues after the snapshot')
 }

@@ -1,6 +1,7 @@
 import type { Stored } from '../contracts/storage.ts'
 import type { Message } from '../messages.ts'
 import type { LogIndex, NodeId, Position, Term } from '../types.ts'
+import { storedCommitIndex } from './restore-mark.ts'
 
 /**
  * The side effects that the protocol has queued since the last `effects()` call.
@@ -49,14 +50,14 @@ interface Writing {
   readonly late: Message[]
 }
 
-export function createPendingEffects({ owner, hardState }: Stored, id: NodeId): PendingEffects {
+export function createPendingEffects(stored: Stored, id: NodeId): PendingEffects {
   return {
     messages: [],
     held: [],
     writing: null,
     hardStateChanged: false,
-    ownerChanged: owner?.node !== id,
-    savedCommitIndex: hardState.commitIndex,
+    ownerChanged: stored.owner?.node !== id,
+    savedCommitIndex: storedCommitIndex(stored),
     reset: null,
     fetches: [],
     fetchId: 0,

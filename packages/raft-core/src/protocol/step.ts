@@ -9,6 +9,7 @@ import { checkInitialMember } from './bootstrap.ts'
 import { answerProbe, isForeign, learnClusterId, rejectForeign } from './cluster-id.ts'
 import { adoptCommitIndex } from './commit.ts'
 import { ignore } from './effects.ts'
+import { handleRivalFounder, isRivalFounder } from './first-election.ts'
 import { checkHasData, checkSoleFounder } from './founding.ts'
 import { isApplyStalled } from './health.ts'
 import { handleHeartbeat, handleHeartbeatReply } from './heartbeat.ts'
@@ -113,6 +114,7 @@ function dispatch(raft: RaftState, message: ProtocolMessage): void {
   switch (message.type) {
     case 'pre-vote':
       noteOutdatedCandidate(raft, message)
+      if (isRivalFounder(raft, message)) return handleRivalFounder(raft, message)
       return handleRankedPreVote(raft, message)
     case 'pre-vote-reply':
       return handlePreVoteReply(raft, message)

@@ -1,5 +1,11 @@
-import { expect, test, vi } from 'vitest'
-import { type RestoreMemberOptions, restoreNode, systemEnvironment } from '../../src/index.ts'
+import { describe, expect, test, vi } from 'vitest'
+import {
+  bootstrapMembership,
+  recoverCluster,
+  type RestoreMemberOptions,
+  restoreNode,
+  systemEnvironment,
+} from '../../src/index.ts'
 import { encodeBackup } from '../../src/node/backup/backup-format.ts'
 import { bytesOf, streamOf } from '../support/backups.ts'
 import { Disk } from '../support/disk.ts'
@@ -29,8 +35,25 @@ async function restore(
   return disk
 }
 
+async function startRestored(options = {}): Promise<World> {
+  const world = new World()
+  for (const id of 'abc') await world.start(id, options, await restore(id))
+  return world
+}
+
+async function restoreAgain(world: World, id: string, options = {}): Promise<void> {
+  await world.at(id).node.close()
+  await world.start(id, options, await restore(id))
+}
+
+async function write(world: World, id: string, command: string): Promise<void> {
+  const outcome = watchOutcome(world.at(id).node.propose(text(command)))
+  for (let ticks = 0; ticks < 60 && outcome.state() === 'waiting'; ticks++) await world.tick()
+  expect([outcome.state(), outcome.error()]).toEqual(['done', undefined])
+}
+
 test.each(['abc', 'cab', 'bca'])(
-  'a majority serves with different clocks, in the order %s',
+  'the members serve once all have started, with different clocks, in the order %s',
   async (order) => {
     await using world = new World()
     const outcomes = []
@@ -41,9 +64,12 @@ test.each(['abc', 'cab', 'bca'])(
       await world.tick(80)
       outcomes.push(write.state())
     }
-    expect(outcomes).toEqual(['failed', 'done', 'done'])
-    for (const { machine, warnings } of world.members.values())
-      expect([machine.state, warnings]).toEqual([['kept', order[1], order[2]], []])
+    expect(outcomes).toEqual(['failed', 'failed', 'done'])
+    for (const { machine } of world.members.values())
+      expect(machine.state).toEqual(['kept', order[2]])
+    expect(world.at(order[1]!).warnings).toEqual([
+      expect.stringMatching(`a restored cluster needs all .* waits for ${order[2]}\\. `),
+    ])
   },
 )
 
@@ -56,15 +82,16 @@ test.each<[string, Changes]>([
 ])('a member that was restored with another %s is rejected with a warning', async (_, changes) => {
   await using world = new World()
   for (const id of 'abc') await world.start(id, {}, await restore(id, id === 'c' ? changes : {}))
-  await world.elect('a')
-  watchOutcome(world.at('a').node.propose(text('new')))
   await world.tick(30)
-  expect(world.at('b').machine.state).toEqual(['kept', 'new'])
-  expect(world.at('c').node.status().leader).toBeNull()
-  for (const id of 'ac')
+  for (const id of 'ac') {
+    expect(world.at(id).node.status().leader).toBeNull()
     expect(world.at(id).warnings.join()).toMatch(
       /another cluster.*new Date\(\).*delete the storage.*restoredAt.*addresses/,
     )
+  }
+  await restoreAgain(world, 'c')
+  await write(world, 'a', 'new')
+  expect(world.at('c').machine.state).toEqual(['kept', 'new'])
 })
 
 test('an old member is rejected with a warning', async () => {
@@ -72,9 +99,130 @@ test('an old member is rejected with a warning', async () => {
   for (const id of 'ab') await world.at(id).node.close()
   for (const id of 'ab') await world.start(id, { membership }, await restore(id))
   await world.tick(40)
-  expect(world.at('a').node.status().leader).not.toBeNull()
+  for (const id of 'ac') {
+    expect(world.at(id).node.status().leader).toBeNull()
+    expect(world.at(id).warnings.join()).toContain('another cluster')
+  }
+})
+
+describe('a member that is restored a second time', () => {
+  /** Commits a write on a and b, partitions a, and restores b again. */
+  async function loseWrite(options = {}): Promise<World> {
+    const world = await startRestored(options)
+    await world.elect('a')
+    await write(world, 'a', 'first')
+    world.isolate('c')
+    await write(world, 'a', 'acknowledged')
+    world.isolate('a')
+    await restoreAgain(world, 'b', options)
+    return world
+  }
+
+  test.each([true, false])('elects no member that lacks a write (preVote: %s)', async (preVote) => {
+    await using world = await loseWrite({ preVote })
+    for (let restarts = 0; restarts < 2; restarts++) {
+      await world.tick(60)
+      for (const id of 'bc') expect(world.at(id).node.status().leader).toBeNull()
+      for (const id of 'bc') await world.restart(id, { preVote })
+    }
+    world.heal()
+    await write(world, 'c', 'later')
+    expect(world.at('c').machine.state).toEqual(['kept', 'first', 'acknowledged', 'later'])
+  })
+
+  test('is rejected when a leader reaches it, and at every later start', async () => {
+    await using world = await loseWrite()
+    const stopped = watchOutcome(world.at('b').node.stopped)
+    world.heal()
+    await world.tick(5)
+    expect(stopped.value()).toMatchObject({ reason: 'lost-log' })
+    await expect(world.restart('b')).rejects.toMatchObject({ code: 'WRONG_STORAGE' })
+  })
+
+  test('forms no majority with another such member, and advises a recovery', async () => {
+    await using world = await loseWrite()
+    await restoreAgain(world, 'c')
+    await world.tick(60)
+    for (const id of 'bc') expect(world.at(id).node.status().leader).toBeNull()
+    expect(world.at('b').warnings.join()).toMatch(/restored a second time.*recoverCluster/)
+  })
+
+  test('cannot join the cluster that has grown from it, if it was the only member', async () => {
+    const clusterId = async () =>
+      (await restore('a', { membership: [peer('a')] })).load().owner?.cluster
+    expect(await clusterId()).not.toBe(await clusterId())
+  })
+})
+
+test('restored members that restart during their first commit elect a leader', async () => {
+  await using world = await startRestored()
+  world.loses = ({ type }) => type === 'append-entries'
+  await world.elect('a')
+  for (const id of 'abc') await world.restart(id)
+  world.heal()
+  await write(world, 'b', 'new')
+  expect(world.at('b').machine.state).toEqual(['kept', 'new'])
+})
+
+test('a restored member that knows of the first commit does not elect one that does not', async () => {
+  await using world = await startRestored()
+  world.loses = ({ type, to }) => to === 'c' && (type === 'commit' || type === 'heartbeat')
+  await world.elect('a')
+  for (const id of 'abc') await world.restart(id, { handOver: false })
+  await world.tick(30, ['c'])
+  expect(world.at('c').events).toContainEqual(expect.objectContaining({ type: 'election-started' }))
   expect(world.at('c').node.status().leader).toBeNull()
-  expect(world.at('c').warnings.join()).toContain('another cluster')
+})
+
+test('a majority of restored members serves after the first commit, even after a crash', async () => {
+  await using world = await startRestored()
+  await world.elect('a')
+  await world.tick()
+  world.isolate('a')
+  const disks = ['b', 'c'].map((id) => [id, world.at(id).storage.disk] as const)
+  for (const [id, disk] of disks) {
+    world.at(id).storage.appends.failure = new Error('the process was killed')
+    await world.at(id).node.close()
+    await world.start(id, {}, disk)
+  }
+  await write(world, 'b', 'new')
+  expect(world.at('b').machine.state).toEqual(['kept', 'new'])
+})
+
+test('restored members elect a leader promptly, although two of them cannot reach each other', async () => {
+  await using world = new World()
+  world.loses = ({ from, to }) => from !== 'c' && to !== 'c'
+  world.random = () => 0
+  for (const id of 'abc') await world.start(id, {}, await restore(id))
+  for (const id of 'abc') await world.tick(10, [id])
+  expect(world.at('c').node.status().role).toBe('leader')
+})
+
+test('restored members that campaign at the same time elect a leader in the first attempt', async () => {
+  await using world = new World()
+  world.random = () => 0
+  for (const id of 'abc') await world.start(id, {}, await restore(id))
+  await world.tick(10)
+  expect(world.at('a').node.status().role).toBe('leader')
+})
+
+test('a restored learner is not needed for the first election, and can start late', async () => {
+  await using world = new World()
+  const all = { ...bootstrapMembership(membership), voters: ['a', 'b'], learners: ['c'] }
+  for (const id of 'ab') await world.start(id, {}, await restore(id, { membership: all }))
+  await write(world, 'a', 'new')
+  const { machine } = await world.start('c', {}, await restore('c', { membership: all }))
+  await world.tick(5)
+  expect(machine.state).toEqual(['kept', 'new'])
+})
+
+test('a restored member can be recovered before its first election', async () => {
+  await using world = new World()
+  const disk = await restore('a')
+  await recoverCluster(new TestStorage(disk), { id: 'a', members: [peer('a')] })
+  await world.start('a', {}, disk)
+  await write(world, 'a', 'new')
+  expect(world.at('a').machine.state).toEqual(['kept', 'new'])
 })
 
 test('members that the restore has skipped elect no leader, and advise a recovery', async () => {
@@ -189,14 +337,19 @@ test('a backup whose term is ahead of the clock can be restored with a time just
 })
 
 test.each(['membership', 'contacts'])(
-  'a member that was restored alone warns if its %s option names others',
+  'a member that was restored alone does not start if its %s option names others',
   async (option) => {
     await using world = new World()
     const disk = new Disk()
     await restoreNode(new TestStorage(disk), BACKUP, peer('a'))
     expect((await world.start('a', { [option]: [peer('a')] }, disk)).warnings).toEqual([])
-    const { warnings } = await world.restart('a', { [option]: membership })
-    expect(warnings).toEqual([expect.stringMatching(/separate cluster.* b, c\. .*addMember/)])
+    const advice = expect.stringMatching(/separate cluster.* b, c\. .*addMember/)
+    await expect(world.restart('a', { [option]: membership })).rejects.toMatchObject({
+      code: 'WRONG_STORAGE',
+      message: advice,
+    })
+    const trusting = { [option]: membership, trustsEmptyStorage: true }
+    expect((await world.start('a', trusting, disk)).warnings).toEqual([advice])
   },
 )
 

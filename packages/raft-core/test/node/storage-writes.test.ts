@@ -1,4 +1,4 @@
-import { expect, test } from 'vitest'
+import { describe, expect, test, vi } from 'vitest'
 import type { AppendBatch, Storage } from '../../src/contracts/storage.ts'
 import { WriteQueue } from '../../src/node/write-queue.ts'
 import { text } from '../support/messages.ts'
@@ -42,4 +42,52 @@ test('compactions that wait for a write are combined into the latest one', async
   await macrotask()
   writes.compact({ term: 2, index: 8 })
   expect(compacted).toEqual([5, 8])
+})
+
+describe('the commit index', () => {
+  async function write(world: World): Promise<void> {
+    await Promise.all([world.at('a').node.propose(text('x')), world.settle()])
+  }
+
+  /** Returns a function that counts each member's writes from now on. */
+  async function countWrites(world: World): Promise<() => number[]> {
+    await world.tick(30)
+    const spies = ids.map((id) => vi.spyOn(world.at(id).storage, 'append'))
+    return () => spies.map(({ mock }) => mock.calls.length)
+  }
+
+  test('is saved once, after two election timeouts without a write', async () => {
+    await using world = await World.of(ids)
+    const writes = await countWrites(world)
+    await write(world)
+    await world.tick(19)
+    expect(writes()).toEqual([1, 1, 1])
+    await world.tick()
+    for (const { storage, node } of world.members.values())
+      expect(storage.disk.hardState.commitIndex).toBe(node.status().lastIndex)
+    await world.tick(100)
+    expect(writes()).toEqual([2, 2, 2])
+  })
+
+  test('needs no write of its own under a steady load', async () => {
+    await using world = await World.of(ids)
+    const writes = await countWrites(world)
+    for (let count = 0; count < 5; count++) {
+      await write(world)
+      await world.tick(15)
+    }
+    expect(writes()).toEqual([5, 5, 5])
+  })
+
+  test('is not saved ahead of an entry whose write hangs', async () => {
+    await using world = await World.of(ids)
+    const writes = await countWrites(world)
+    world.at('c').storage.appends.isShut = true
+    await write(world)
+    await write(world)
+    await world.tick(50)
+    world.at('c').storage.appends.open()
+    await world.settle()
+    expect(writes()[2]).toBe(2)
+  })
 })

@@ -32,8 +32,8 @@ export interface BootstrapOptions extends Waiting {
 
 /**
  * Creates a single-member cluster whose initial state is a snapshot of `stateMachine`. Afterwards,
- * reopen the storage, start the node without `membership`, and add the other members with
- * `addMember`. Each of them receives the state before it becomes a voter.
+ * reopen the storage, start the node without other nodes in `membership` or `contacts`, and add the
+ * other members with `addMember`. Each of them receives the state before it becomes a voter.
  *
  * Rejects with `WRONG_STORAGE`, and writes nothing, if the storage is not empty. After another failure
  * or a crash, delete the storage only if it was missing or empty before the first attempt, and then retry.
@@ -86,6 +86,8 @@ export interface Import {
   readonly position: Position
   readonly environment: Environment
   readonly firstCommands?: FirstCommands | undefined
+  /** Added to the commit index that is stored with `firstCommands`. Default 0. */
+  readonly mark?: number
   /** Leaves the storage empty, instead of incomplete, until all chunks are read. Default false. */
   readonly staysEmptyOnFailure?: boolean
 }
@@ -102,6 +104,7 @@ export async function importSnapshot(
     position: { term, index },
     environment,
     firstCommands,
+    mark,
     staysEmptyOnFailure,
   }: Import,
 ): Promise<void> {
@@ -127,7 +130,7 @@ export async function importSnapshot(
   })
   if (!firstCommands) return
   const data = { storage, snapshot, last: position, stateMachine: undefined, appliedIndex: 0 }
-  await commitFirstCommands(firstCommands, data, { hardState, owner })
+  await commitFirstCommands(firstCommands, data, { hardState, owner }, mark)
 }
 
 export async function checkEmpty(storage: Storage): Promise<void> {

@@ -37,15 +37,16 @@ export interface RecoveredData {
 
 /**
  * Appends and commits the first commands. This is safe only in the term of a recovery or restore,
- * in which no other node has entries.
+ * in which no other node has entries. `mark` is added to the stored commit index.
  */
 export async function commitFirstCommands(
   firstCommands: FirstCommands,
   data: RecoveredData & { readonly storage: Storage },
   { hardState, owner }: Pick<Stored, 'hardState' | 'owner'>,
+  mark = 0,
 ): Promise<void> {
   const entries = await createFirstEntries(firstCommands, data, owner)
-  const commitIndex = data.last.index + entries.length
+  const commitIndex = data.last.index + entries.length + mark
   await data.storage.append({ reset: null, entries, hardState: { ...hardState, commitIndex } })
 }
 

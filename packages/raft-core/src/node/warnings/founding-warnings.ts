@@ -37,7 +37,8 @@ export class FoundingWarnings {
     if (this.#waiting === null) return null
     const { missing } = this.#waiting
     const whom = missing === '' ? '' : `, and node ${id} waits for ${missing}`
-    return `a new cluster needs all its initial members once${whom}`
+    const kind = this.#raft.foundingIndex > CLUSTER_ID_INDEX ? 'restored' : 'new'
+    return `a ${kind} cluster needs all its initial members once${whom}`
   }
 
   /** Call this after the protocol of a founding node has handled the message. */
@@ -71,11 +72,11 @@ export class FoundingWarnings {
   }
 
   #listMissing(): string {
-    const { id, role, leader, membership, peers } = this.#raft
+    const { id, role, leader, membership, peers, foundingIndex } = this.#raft
     const since = this.#ticks - SILENCE_TIMEOUTS * this.#options.electionTicks
     const isPresent = (voter: NodeId): boolean =>
       role === 'leader'
-        ? peers.some((peer) => peer.id === voter && peer.matchIndex >= CLUSTER_ID_INDEX)
+        ? peers.some((peer) => peer.id === voter && peer.matchIndex >= foundingIndex)
         : (this.#heardAt.get(voter) ?? -Infinity) > since
     const missing = membership.voters.filter((voter) => voter !== id && !isPresent(voter))
     // A follower hears only from its leader.
@@ -83,8 +84,14 @@ export class FoundingWarnings {
   }
 
   #advise(): string {
-    const { id, lastIndex } = this.#raft
+    const { id, lastIndex, foundingIndex } = this.#raft
     const start = 'Start every initial member, and check that they can all reach each other'
+    if (foundingIndex > CLUSTER_ID_INDEX)
+      return (
+        `${start}. If no member has served since the restore, you can restore them all again with ` +
+        `another membership. If ${id} was restored a second time, its data is lost: replace it, or call ` +
+        'recoverCluster on the member with the most recent log if there is no leader'
+      )
     return lastIndex < CLUSTER_ID_INDEX
       ? `${start}. If ${id} has joined the cluster before, its data is lost: check its location, or ` +
           'replace it. Otherwise, you can still correct the membership option, and restart all members'
