@@ -8,6 +8,7 @@
  *
  * Other entries and messages are not limited, so a backlog causes no election. For followers, see full-follower.ts.
  */
+import type { LogIndex } from '../types.ts'
 import { catchUpMs, entryLimit, targetMs } from './apply-pace.ts'
 import type { RaftState } from './state.ts'
 
@@ -51,10 +52,14 @@ export function admit(raft: RaftState, count: number, ownEntries?: number): Admi
 }
 
 /** Whether the committed part of the backlog exceeds `factor` times `maxUnappliedBytes`. */
-export function exceedsSize(raft: RaftState, factor: number): boolean {
-  const { log, appliedIndex, commitIndex, options } = raft
+export function exceedsSize(
+  raft: RaftState,
+  factor: number,
+  from: LogIndex = raft.appliedIndex + 1,
+): boolean {
+  const { log, commitIndex, options } = raft
   const { maxUnappliedBytes = Infinity } = options
-  return log.estimateBytes(appliedIndex + 1, commitIndex + 1) > factor * maxUnappliedBytes
+  return log.estimateBytes(from, commitIndex + 1) > factor * maxUnappliedBytes
 }
 
 /**

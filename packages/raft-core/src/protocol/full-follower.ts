@@ -7,6 +7,7 @@
  */
 import type { AppendEntries } from '../messages.ts'
 import { exceedsSize, HARD_LIMIT } from './backlog.ts'
+import { backlogStart } from './replay.ts'
 import type { RaftState } from './state.ts'
 
 /**
@@ -39,5 +40,5 @@ export function ignoresAppend(raft: RaftState, { commitIndex }: AppendEntries): 
 
 /** Only committed entries count, because the follower can apply them without the leader's help. */
 export function isFull(raft: RaftState): boolean {
-  return exceedsSize(raft, raft.backlog.isRestored ? RESTORE_LIMIT : HARD_LIMIT)
+  return exceedsSize(raft, raft.backlog.isRestored ? RESTORE_LIMIT : HARD_LIMIT, backlogStart(raft))
 }

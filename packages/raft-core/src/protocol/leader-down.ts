@@ -3,6 +3,7 @@ import type { NodeId } from '../types.ts'
 import { isApplyStalled } from './health.ts'
 import { isLeaseGranted } from './lease.ts'
 import { isVoter } from './quorum.ts'
+import { isReplaying } from './replay.ts'
 import {
   answerPreVote,
   campaign,
@@ -12,7 +13,13 @@ import {
   requestPreVote,
 } from './request-vote.ts'
 import { becomeFollower } from './roles.ts'
-import { isDiskStalled, membership, ownPriority, type RaftState } from './state.ts'
+import {
+  campaignPriority,
+  isDiskStalled,
+  membership,
+  ownPriority,
+  type RaftState,
+} from './state.ts'
 
 /**
  * Fast failover: skips the election timeout when the transport reports that the leader's process
@@ -21,7 +28,7 @@ import { isDiskStalled, membership, ownPriority, type RaftState } from './state.
  *
  * All followers get the report almost simultaneously, so randomized timeouts cannot prevent a split
  * vote (§5.2). Candidates are ranked instead: by most up-to-date log, then highest priority, then
- * lowest id.
+ * lowest id. A node that is replaying its log has the lowest priority.
  */
 
 /**
@@ -31,7 +38,7 @@ import { isDiskStalled, membership, ownPriority, type RaftState } from './state.
  */
 export function handlePeerDown(raft: RaftState, peer: NodeId): void {
   if (peer !== raft.leader || !raft.options.preVote || !forgetLeader(raft)) return
-  campaignByRank(raft)
+  campaignByRank(raft, isReplaying(raft) ? 0 : ownPriority(raft))
 }
 
 /**
@@ -56,9 +63,9 @@ export function resendPreVote(raft: RaftState, peer: NodeId): void {
   if (raft.role === 'pre-candidate' && isVoter(membership(raft), peer)) requestPreVote(raft, peer)
 }
 
-function campaignByRank(raft: RaftState): void {
+function campaignByRank(raft: RaftState, priority = ownPriority(raft)): void {
   if (!mayCampaign(raft) || isDiskStalled(raft) || isApplyStalled(raft)) return
-  raft.leaderDown = { term: raft.term, ticksLeft: raft.options.electionTicks }
+  raft.leaderDown = { term: raft.term, priority, ticksLeft: raft.options.electionTicks }
   campaign(raft)
 }
 
@@ -101,7 +108,7 @@ export function outranks(raft: RaftState, message: PreVote | RequestVote): boole
   const { from, lastLog } = message
   const isSameLog = lastLog.term === log.last.term && lastLog.index === log.lastIndex
   if (!isSameLog) return !log.isUpToDate(lastLog)
-  const own = ownPriority(raft)
+  const own = campaignPriority(raft)
   const other = 'priority' in message ? message.priority : own
   return own === other ? raft.id < from : own > other
 }

@@ -14,7 +14,13 @@ import { tickPriority, tickTransferHistory } from './priority.ts'
 import { probeForRemoval } from './removal.ts'
 import { campaign, mayCampaign } from './request-vote.ts'
 import { becomeFollower, restartElectionTimer } from './roles.ts'
-import { tickApply, tickStalledApply, tickStalledDisk, tickWrite } from './stalled-leader.ts'
+import {
+  tickApply,
+  tickReplayingLeader,
+  tickStalledApply,
+  tickStalledDisk,
+  tickWrite,
+} from './stalled-leader.ts'
 import { isDiskStalled, type RaftState } from './state.ts'
 import { tickTransfer } from './transfer.ts'
 
@@ -69,6 +75,7 @@ function tickLeader(raft: RaftState): void {
     if (raft.options.checkQuorum && stepDownIfBlocked(raft)) return
     raft.electionElapsed = 0
   }
+  tickReplayingLeader(raft)
   tickStalledApply(raft)
   tickPriority(raft)
   raft.heartbeatElapsed += 1

@@ -366,15 +366,117 @@ test('a leader with a slow disk stays if an election would need that disk', LONG
   expect(node.status()).toMatchObject({ role: 'leader', term, isBacklogged: true })
 })
 
-test('the entries from before a restart count towards the limit', async () => {
-  await using world = await World.of(IDS, SMALL)
-  await writeSingly(world, 'a', 10)
-  const stateMachine = new ListMachine()
-  block({ machine: stateMachine })
-  await world.restart('c', { ...SMALL, stateMachine })
-  const { lastIndex } = statusOf(world, 'c')
-  await writeSingly(world, 'a', 10)
-  expect(statusOf(world, 'c').lastIndex).toBe(lastIndex + 1)
+describe('a member that is replaying its log', () => {
+  async function restartBlocked(world: World, id: NodeId, options = {}): Promise<void> {
+    const stateMachine = new ListMachine()
+    block({ machine: stateMachine })
+    const { node, machine } = world.at(id)
+    const closed = node.close()
+    machine.applies.open()
+    await closed
+    await world.restart(id, { ...SMALL, handOver: false, ...options, stateMachine })
+    await world.tick(3)
+  }
+
+  /** The leader is c, and a replays five times its size limit. */
+  async function withReplay(options = {}): Promise<World> {
+    const world = await World.of(['c', 'b', 'a'], { ...SMALL, handOver: false })
+    await writeSingly(world, 'c', 50)
+    await restartBlocked(world, 'a', options)
+    return world
+  }
+
+  async function crash(world: World, id: NodeId): Promise<void> {
+    world.isolate(id)
+    for (const other of IDS) if (other !== id) world.receiver(other).onDown?.(id)
+    await world.settle()
+  }
+
+  test('ranks last after the leader has failed, and completes the quorum', async () => {
+    await using world = await withReplay({ leaderPriority: 2 })
+    const { term } = statusOf(world, 'b')
+    await crash(world, 'c')
+    expect(statusOf(world, 'b')).toMatchObject({ role: 'leader', term: term + 1 })
+    expect(countOf(await writeSingly(world, 'b', 8), 'done')).toBe(8)
+  })
+
+  test('transfers the leadership within two ticks if its longer log makes it win', async () => {
+    await using world = await withReplay()
+    world.isolate('b')
+    await writeSingly(world, 'c', 1)
+    await crash(world, 'c')
+    expect(statusOf(world, 'a').role).toBe('leader')
+    const outcomes = await writeSingly(world, 'b', 3)
+    await world.tick(2)
+    expect(statusOf(world, 'b').role).toBe('leader')
+    expect(countOf(outcomes, 'done')).toBe(3)
+  })
+
+  test('does not repeat a failed transfer immediately', async () => {
+    await using world = await withReplay()
+    world.loses = ({ type, from }) => type === 'timeout-now' && from === 'a'
+    await world.elect('a')
+    await world.tick(40)
+    expect(world.sent.filter(({ type }) => type === 'timeout-now')).toHaveLength(1)
+  })
+
+  test('keeps the leadership while the other members are replaying too', async () => {
+    await using world = await withReplay()
+    for (const id of 'bc') await restartBlocked(world, id)
+    await world.elect('a')
+    const { term } = statusOf(world, 'a')
+    await world.tick(20)
+    expect(statusOf(world, 'a')).toMatchObject({ role: 'leader', term })
+  })
+
+  test('does not take over as the preferred member until it has caught up', async () => {
+    await using world = await withReplay({ leaderPriority: 2 })
+    const { term } = statusOf(world, 'c')
+    // One command per call, so that the state machine never counts as stalled.
+    await restartBlocked(world, 'a', { leaderPriority: 2, maxApplyBytes: 1 })
+    for (let call = 0; call < 20; call++) {
+      world.at('a').machine.applies.open()
+      block(world.at('a'))
+      await world.tick(5)
+    }
+    expect(statusOf(world, 'c')).toMatchObject({ role: 'leader', term })
+    world.at('a').machine.applies.open()
+    await world.tick(60)
+    expect(statusOf(world, 'a').role).toBe('leader')
+  })
+
+  test('accepts a large command after many small ones', async () => {
+    await using world = await World.of(IDS, SMALL)
+    for (let count = 0; count < 200; count++) watchOutcome(world.at('a').node.propose(text('x')))
+    await world.tick(20)
+    await restartBlocked(world, 'c', { snapshotBytes: 1_000 })
+    world.isolate('b')
+    expect(countOf(await writeSingly(world, 'a', 5), 'done')).toBe(5)
+  })
+
+  test('stores two snapshot intervals beyond its size limit, however often it restarts', async () => {
+    await using world = await World.of(IDS, { ...SMALL, maxMessageBytes: 1 })
+    const sizes = []
+    for (let restarts = 0; restarts < 6; restarts++) {
+      await restartBlocked(world, 'c', { snapshotBytes: 4_000 })
+      await writeSingly(world, 'a', 30)
+      await world.tick(5)
+      sizes.push(statusOf(world, 'c').lastIndex)
+    }
+    expect(sizes).toEqual([13, 20, 20, 20, 20, 20])
+  })
+
+  test('does not exempt the entries that replace truncated ones', async () => {
+    await using world = await World.of(IDS, { handOver: false })
+    world.isolate('a')
+    await writeSingly(world, 'a', 40)
+    await world.elect('b')
+    await restartBlocked(world, 'a')
+    world.heal()
+    await world.tick(3)
+    await writeSingly(world, 'b', 40)
+    expect(unapplied(world, 'a')).toBe(11)
+  })
 })
 
 test('a backlog causes a warning although each call of apply takes over an election timeout', async () => {

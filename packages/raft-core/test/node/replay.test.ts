@@ -3,7 +3,7 @@ import { RaftError } from '../../src/errors.ts'
 import { awaitReplay } from '../../src/node/await-replay.ts'
 import type { Entry } from '../../src/types.ts'
 import { text } from '../support/messages.ts'
-import { ListMachine, watchOutcome, World } from '../support/world.ts'
+import { ListMachine, TestStorage, watchOutcome, World } from '../support/world.ts'
 
 /** Closes follower b gracefully, and restarts it in isolation with a blocked state machine. */
 async function replaying(): Promise<World> {
@@ -99,7 +99,7 @@ test('awaitReplay outlasts the request timeout', async () => {
   expect(replayed.state()).toBe('done')
 })
 
-test('a replay reads each entry once, however many terms the log has', async () => {
+test('a start reads each entry at most twice, however many terms the log has', async () => {
   await using world = await World.of(['a', 'b'], { handOver: false })
   for (let term = 0; term < 20; term++) {
     const leader = term % 2 === 0 ? 'b' : 'a'
@@ -115,7 +115,8 @@ test('a replay reads each entry once, however many terms the log has', async () 
     .map(({ index }) => index)
   expect(machine.state).toEqual(Array.from({ length: 20 }, (_, term) => `${term}`))
   expect(indexes.length).toBeGreaterThan(40)
-  expect(indexes).toEqual([...new Set(indexes)])
+  // One read measures the replay.
+  expect(indexes.length).toBe(2 * new Set(indexes).size)
 })
 
 test('awaitReplay reports whether the replay has completed, and rejects if it is aborted', async () => {
@@ -167,14 +168,24 @@ test.each([new Error('EIO'), new RaftError('COMPACTED', 'the entries are missing
     await using world = await withUnsavedCommit()
     const { node, storage } = world.at('b')
     await node.close()
-    vi.spyOn(storage.disk, 'read').mockImplementation(() => {
-      throw failure
-    })
+    const sample = storage.disk.read(1, node.status().lastIndex + 1, Infinity)
+    vi.spyOn(storage.disk, 'read')
+      .mockImplementation(() => {
+        throw failure
+      })
+      .mockReturnValueOnce(sample)
     const stopped = watchOutcome((await world.restart('b')).node.stopped)
     await world.settle()
     expect(stopped.value()).toBe(failure)
   },
 )
+
+test('a node does not start if the entries to replay cannot be read', async () => {
+  await using world = await withUnsavedCommit()
+  const storage = new TestStorage(world.at('b').storage.disk)
+  storage.reads.failure = new Error('EIO')
+  await expect(world.restart('b', { storage })).rejects.toBe(storage.reads.failure)
+})
 
 test('a replay applies batches of at most maxApplyBytes', async () => {
   await using world = await World.of(['a'])

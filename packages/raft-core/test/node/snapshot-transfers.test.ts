@@ -484,8 +484,13 @@ describe('the log is compacted while it is being read', () => {
     await world.at('c').node.close()
     await write(world, 8)
     const storage = new TestStorage(world.at('c').storage.disk)
-    storage.reads.isShut = true
-    const { machine, node } = await world.restart('c', { storage })
+    // The start itself reads a sample of the entries.
+    const starting = world.restart('c', { storage })
+    vi.spyOn(storage.disk, 'read').mockImplementationOnce((...range) => {
+      storage.reads.isShut = true
+      return storage.disk.read(...range)
+    })
+    const { machine, node } = await starting
     await world.tick(5)
     const before = node.status()
     storage.reads.open()
