@@ -64,8 +64,3 @@ export function diskTest<Disk, Part extends Partial<AsyncDisposable>>(
 export function abandon(work: Promise<unknown> | undefined): void {
   work?.catch(() => {})
 }
-
-/** Waits for `count` microtasks, to vary the timing of a crash. */
-export async function waitMicrotasks(count: number): Promise<void> {
-  for (let i = 0; i < count; i++) await Promise.resolve()
-}

@@ -9,7 +9,8 @@ import {
   stream,
 } from './applying.ts'
 import { check, checkEqual, collect, rejection, seededRandom, type TestFunction } from './check.ts'
-import { abandon, type DiskSuite, waitMicrotasks } from './disk-bench.ts'
+import { crashPoints } from './crash-points.ts'
+import { abandon, type DiskSuite } from './disk-bench.ts'
 import { checkReplication, REPLICATION_TEST } from './replication.ts'
 import { chunksOf } from './storage-model.ts'
 import { metaAt } from './storage-snapshots.ts'
@@ -243,11 +244,11 @@ function persistTests(test: TestFunction, bench: Bench): void {
     const node = bench.create()
     await node.open()
     let old = 0
-    for (let crashPoint = 0; crashPoint < 3 * commands.length; crashPoint++) {
-      const next = Math.min(old + 1 + (crashPoint % 3), commands.length)
+    let crashes = 0
+    for (const reach of crashPoints()) {
+      const next = Math.min(old + 1 + (crashes++ % 3), commands.length)
       await applyEach(node.machine, commands.slice(old, next))
-      abandon(node.machine.persist(metaAt(next), { signal }))
-      await waitMicrotasks(crashPoint * 2)
+      await reach(node.machine.persist(metaAt(next), { signal }))
       const left = (await node.crash())?.position.index ?? 0
       check(left === old || left === next, `the snapshot ends at ${left}, not at ${old} or ${next}`)
       old = left
@@ -441,10 +442,9 @@ function writeTests(test: TestFunction, bench: Bench): void {
 
   test('a crash during writeSnapshot leaves either the old or the new snapshot intact', async () => {
     const bytes = await snapshotOf(half)
-    for (let crashPoint = 0; crashPoint < 16; crashPoint++) {
+    for (const reach of crashPoints()) {
       const node = await behind()
-      abandon(node.machine.writeSnapshot(metaAt(half), chunksOf(bytes, 100)))
-      await waitMicrotasks(crashPoint * 4)
+      await reach(node.machine.writeSnapshot(metaAt(half), chunksOf(bytes, 100)))
       const left = (await node.crash())?.position.index ?? 0
       check(left === 2 || left === half, `the snapshot ends at ${left}, not at 2 or ${half}`)
       await checkEquivalent(node.machine, await after(left), left)
@@ -455,14 +455,16 @@ function writeTests(test: TestFunction, bench: Bench): void {
     test(`a crash during both ${write}() and apply() leaves one snapshot intact`, async () => {
       const bytes = await snapshotOf(half)
       const index = write === 'persist' ? 3 : half
-      for (let crashPoint = 0; crashPoint < 8; crashPoint++) {
+      for (const reach of crashPoints()) {
         const node = await behind()
         const { machine } = node
         await machine.apply(commands.slice(2, 3))
-        if (write === 'persist') abandon(machine.persist(metaAt(index), { signal }))
-        else abandon(machine.writeSnapshot(metaAt(index), chunksOf(bytes, 100)))
+        const writing =
+          write === 'persist'
+            ? machine.persist(metaAt(index), { signal })
+            : machine.writeSnapshot(metaAt(index), chunksOf(bytes, 100))
         abandon(Promise.resolve(machine.apply(commands.slice(3, half - 1))))
-        await waitMicrotasks(2 ** crashPoint)
+        await reach(writing)
         const left = (await node.crash())?.position.index ?? 0
         check(left === 2 || left === index, `the snapshot ends at ${left}, not at 2 or ${index}`)
         await checkEquivalent(node.machine, await after(left), left)

@@ -1,6 +1,7 @@
 import type { StateFiles } from '../contracts/state-files.ts'
 import { check, checkEqual, checkRejects, collect, rejection, seededBytes } from './check.ts'
-import { abandon, type DiskSuite, diskTest, type DiskTest, waitMicrotasks } from './disk-bench.ts'
+import { crashPoints } from './crash-points.ts'
+import { type DiskSuite, diskTest, type DiskTest } from './disk-bench.ts'
 import { chunksOf } from './storage-model.ts'
 
 /** Options for {@link stateFilesConformance}. */
@@ -194,12 +195,14 @@ function crashTests(test: Test): void {
   })
 
   test('a crash during a write leaves the file either complete or absent', async (bench) => {
-    for (let crashPoint = 0; crashPoint < 24; crashPoint++) {
+    const names = ['early', 'late']
+    for (const reach of crashPoints()) {
       const files = await bench.open()
-      for (const name of ['early', 'late']) abandon(files.write(name, chunksOf(BYTES, 99_999)))
-      await waitMicrotasks(crashPoint * 2)
+      const writes = names.map((name) => files.write(name, chunksOf(BYTES, 99_999)))
+      const isAcknowledged = await reach(Promise.all(writes))
       await bench.crash()
       await bench.session(async (reopened) => {
+        if (isAcknowledged) checkEqual(await namesIn(reopened), names, 'the names')
         for (const name of await reopened.names()) {
           await checkFile(reopened, name, BYTES)
           await reopened.remove(name)
@@ -208,6 +211,24 @@ function crashTests(test: Test): void {
         await checkFile(reopened, 'early', MORE)
         await reopened.remove('early')
       })
+    }
+  })
+
+  // Unlike the crash points above, these do not depend on the speed of the disk.
+  test('a crash between the chunks of a write leaves no file', async (bench) => {
+    for (const length of [0, 1, BYTES.byteLength]) {
+      const files = await bench.open()
+      await new Promise<void>((crashed, fail) => {
+        async function* chunks(): AsyncGenerator<Uint8Array> {
+          yield* chunksOf(BYTES.subarray(0, length), 99_999)
+          await bench.crash().then(crashed, fail)
+          throw new Error('the process has crashed')
+        }
+        files
+          .write(`cut-${length}`, chunks())
+          .then(() => fail(new Error('write ignored its chunks')), fail)
+      })
+      await bench.session(async (reopened) => checkEqual(await reopened.names(), [], 'the names'))
     }
   })
 

@@ -1,7 +1,7 @@
 import type { AppendBatch, Storage, Stored } from '../contracts/storage.ts'
 import { check, checkEqual, seededBytes, seededRandom } from './check.ts'
 import { crashPoints } from './crash-points.ts'
-import { abandon, waitMicrotasks } from './disk-bench.ts'
+import { abandon } from './disk-bench.ts'
 import type { Bench, BenchTest } from './storage-bench.ts'
 import {
   batchOf,
@@ -51,7 +51,9 @@ function appendTests(test: BenchTest): void {
   test('a crash during an append leaves the batch either complete or absent', async (bench) => {
     const random = seededRandom(7)
     let model = new StorageModel()
-    for (let crashPoint = 0; crashPoint < bench.scale(16); crashPoint++) {
+    let crashPoint = 0
+    for (const reach of crashPoints(bench.isQuick)) {
+      crashPoint += 1
       const storage = await bench.open()
       await checkAgainst(model, storage, await storage.load())
       const batch: AppendBatch = {
@@ -60,13 +62,11 @@ function appendTests(test: BenchTest): void {
       }
       const after = model.copy()
       after.append(batch)
-      const writing = storage.append(batch)
-      abandon(writing)
-      await waitMicrotasks(crashPoint % 8)
+      const isAcknowledged = await reach(storage.append(batch))
       await bench.crash()
       model = await bench.session(async (reopened, stored) => {
         const isThere = stored.hardState.term === 100 + crashPoint
-        check(isThere || writing !== undefined, 'an append that returns nothing is durable')
+        check(isThere || !isAcknowledged, 'an acknowledged append is durable')
         const left = isThere ? after : model
         await checkAgainst(left, reopened, stored)
         return left
