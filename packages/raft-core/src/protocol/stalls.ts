@@ -9,6 +9,7 @@ export interface Stalls {
   readonly isSlowButIrreplaceable: boolean
   readonly unappliedTicks: number
   readonly isBacklogged: boolean
+  readonly ticksSinceLimit: number
   readonly hasBlockedFollower: boolean
 }
 
@@ -19,6 +20,7 @@ export function stallsOf(raft: RaftState): Stalls {
     isSlowButIrreplaceable: isSlowButIrreplaceable(raft),
     unappliedTicks: raft.unappliedTicks,
     isBacklogged: isBacklogged(raft),
+    ticksSinceLimit: raft.backlog.ticksSinceLimit,
     hasBlockedFollower: hasBlockedFollower(raft),
   }
 }

@@ -492,6 +492,28 @@ test('a backlog causes a warning although each call of apply takes over an elect
   expect(warnings).toEqual([expect.stringContaining('has held back commands')])
 })
 
+test.each([
+  { seconds: 1, requestTimeoutTicks: 1_000, count: 0 },
+  { seconds: 56, requestTimeoutTicks: 70, count: 0 },
+  { seconds: 62, requestTimeoutTicks: 1_000, count: 1 },
+])(
+  'a backlog of $seconds s causes $count warnings with a timeout of $requestTimeoutTicks ticks',
+  async ({ seconds, requestTimeoutTicks, count }) => {
+    await using world = await World.of(['a'], { ...SMALL, requestTimeoutTicks })
+    world.tickMs = 100
+    const { machine, warnings } = world.at('a')
+    for (let second = 0; second < seconds; second++) {
+      machine.applies.open()
+      block({ machine })
+      await writeSingly(world, 'a', 10)
+      await world.tick(10)
+    }
+    machine.applies.open()
+    await world.tick(700)
+    expect(warnings).toEqual(Array(count).fill(expect.stringContaining('has held back commands')))
+  },
+)
+
 /** Needs one tick for each call of `apply`, which receives up to `PER_TICK` commands. */
 class PacedMachine extends ListMachine {
   override isAsync = true
