@@ -109,11 +109,24 @@ export function toMetrics(health: Health): readonly Metric[] {
 }
 
 /**
- * Formats a health report in the Prometheus text exposition format.
+ * Formats a health report in the Prometheus text exposition format. `labels` are added to every series.
+ * To export several members, list each report with its own labels in one call.
+ *
+ * Throws a RangeError if a label's name is invalid or is already in use, such as `member` or `address`,
+ * or if two series are identical.
  *
  * @example
  * response.end(formatMetrics(member.health()))
  */
-export function formatMetrics(health: Health): string {
-  return formatCoreMetrics(toMetrics(health))
+export function formatMetrics(
+  health:
+    | Health
+    | readonly { readonly health: Health; readonly labels: Readonly<Record<string, string>> }[],
+  labels?: Readonly<Record<string, string>>,
+): string {
+  const metrics =
+    'members' in health
+      ? toMetrics(health)
+      : health.map((each) => ({ metrics: toMetrics(each.health), labels: each.labels }))
+  return formatCoreMetrics(metrics, labels)
 }

@@ -146,3 +146,36 @@ test("a node reports its storage's size, unless that cannot be measured", async 
   })
   expect(seriesOf(node)).not.toHaveProperty('storage_bytes')
 })
+
+const gauge = (name: string, labels = {}) =>
+  ({ name, help: 'Help.', type: 'gauge', samples: [{ labels, value: 1 }] }) as const
+
+test('formatMetrics describes each metric of several nodes once, and keeps its series together', () => {
+  const metrics = [gauge('m'), gauge('n', { peer: 'c' })]
+  const nodes = ['a', 'b"'].map((node) => ({ metrics, labels: { node } }))
+  expect(formatMetrics(nodes, { zone: 'z' }).split('\n')).toEqual([
+    '# HELP m Help.',
+    '# TYPE m gauge',
+    'm{zone="z",node="a"} 1',
+    String.raw`m{zone="z",node="b\""} 1`,
+    '# HELP n Help.',
+    '# TYPE n gauge',
+    'n{zone="z",node="a",peer="c"} 1',
+    String.raw`n{zone="z",node="b\"",peer="c"} 1`,
+    '',
+  ])
+})
+
+test.each(['', '1a', 'a-b', '__name__', 'a\n', 'peer'])(
+  'formatMetrics rejects the label %j',
+  (name) => {
+    const metrics = [gauge('m', { peer: 'c' })]
+    expect(() => formatMetrics(metrics, { [name]: 'x' })).toThrow(RangeError)
+    expect(() => formatMetrics([{ metrics, labels: { [name]: 'x' } }])).toThrow(RangeError)
+  },
+)
+
+test('formatMetrics rejects identical series, and a label that is not a string', () => {
+  expect(() => formatMetrics([gauge('m'), gauge('m')])).toThrow('give each node its own labels')
+  expect(() => formatMetrics([gauge('m')], { node: undefined as never })).toThrow(TypeError)
+})

@@ -1,4 +1,4 @@
-import { checkArray } from '../../arguments/checks.ts'
+import { checkArray, checkObject, checkString } from '../../arguments/checks.ts'
 
 /** A metric as plain data, with Prometheus's naming conventions. */
 export interface Metric {
@@ -29,25 +29,58 @@ export function metricsFrom(
   }))
 }
 
+type Labels = Readonly<Record<string, string>>
+
 /**
  * Formats metrics in the Prometheus text format, whose content type is `text/plain; version=0.0.4`.
+ * `labels` are added to every series. To export several nodes, list each with its own labels in one
+ * call, because a document may describe each metric only once.
+ *
+ * Throws a RangeError if a label's name is invalid or is already in use, such as `peer`, `role`,
+ * `reason` or `le`, or if two series are identical.
  *
  * @example
- * response.end(formatMetrics(node.metrics()))
+ * response.end(formatMetrics(node.metrics(), { cluster: 'orders' }))
+ * response.end(formatMetrics(nodes.map((node) => ({ metrics: node.metrics(), labels: { node: node.id } }))))
  */
-export function formatMetrics(metrics: readonly Metric[]): string {
+export function formatMetrics(
+  metrics: readonly (Metric | { readonly metrics: readonly Metric[]; readonly labels: Labels })[],
+  labels: Labels = {},
+): string {
   checkArray('metrics', metrics)
-  const lines = metrics.flatMap(({ name, type, help, samples }) => [
-    `# HELP ${name} ${escapeText(help)}\n`,
-    `# TYPE ${name} ${type}\n`,
-    ...samples.map(
-      ({ labels, value, suffix = '' }) => `${name}${suffix}${formatLabels(labels)} ${value}\n`,
-    ),
-  ])
-  return lines.join('')
+  const families = new Map<string, string>()
+  const known = new Set<string>()
+  for (const source of metrics) {
+    const group = 'metrics' in source ? source : { metrics: [source], labels: {} }
+    const shared = addLabels(addLabels({}, labels), group.labels)
+    for (const { name, type, help, samples } of group.metrics) {
+      let text =
+        families.get(name) ?? `# HELP ${name} ${escapeText(help)}\n# TYPE ${name} ${type}\n`
+      for (const { labels: own, value, suffix = '' } of samples) {
+        const series = `${name}${suffix}${formatLabels(addLabels(shared, own))}`
+        if (known.has(series))
+          throw new RangeError(`the series ${series} occurs twice: give each node its own labels`)
+        known.add(series)
+        text += `${series} ${value}\n`
+      }
+      families.set(name, text)
+    }
+  }
+  return [...families.values()].join('')
 }
 
-function formatLabels(labels: Readonly<Record<string, string>>): string {
+function addLabels(labels: Labels, added: Labels): Labels {
+  checkObject('labels', added)
+  for (const [name, value] of Object.entries(added)) {
+    checkString(`the label ${name}`, value)
+    // Prometheus reserves the names that begin with two underscores.
+    if (!/^(?!__)[a-z_]\w*$/i.test(name) || Object.hasOwn(labels, name))
+      throw new RangeError(`the label name ${JSON.stringify(name)} is invalid or already in use`)
+  }
+  return { ...labels, ...added }
+}
+
+function formatLabels(labels: Labels): string {
   const pairs = Object.entries(labels).map(
     ([name, value]) => `${name}="${escapeText(value).replaceAll('"', '\\"')}"`,
   )
