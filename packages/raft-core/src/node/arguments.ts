@@ -35,7 +35,7 @@ export function checkWaiting(options: Waiting): void {
 }
 
 const MORE_CALL_OPTIONS: Readonly<Record<string, readonly string[]>> = {
-  changeMembership: ['expectedIndex', 'force', 'isWanted'],
+  changeMembership: ['expectedIndex', 'force', 'isWanted', 'isImmediate'],
   backup: ['consistency', 'encode'],
 }
 

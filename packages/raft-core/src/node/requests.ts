@@ -79,4 +79,10 @@ export interface MembershipChangeOptions extends Waiting {
    * @internal
    */
   readonly isWanted?: () => boolean
+  /**
+   * Rejects instead of waiting for an election, for callers whose own checks would be outdated by then.
+   *
+   * @internal
+   */
+  readonly isImmediate?: boolean
 }

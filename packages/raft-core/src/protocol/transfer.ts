@@ -1,5 +1,7 @@
 import type { NodeId } from '../types.ts'
 import { isRecentlyActive } from './check-quorum.ts'
+import { CLUSTER_ID_INDEX } from './cluster-id.ts'
+import { sendCommit } from './commit.ts'
 import { send } from './effects.ts'
 import { disableLease } from './lease.ts'
 import { isResponsive, type Progress } from './progress.ts'
@@ -42,10 +44,14 @@ export function startTransfer(
 export function continueTransfer(raft: RaftState): void {
   const { transfer } = raft
   if (transfer === null || transfer.timeoutNowSent) return
-  if (progressOf(raft, transfer.to)?.matchIndex !== raft.log.lastIndex) return
+  const target = progressOf(raft, transfer.to)
+  if (target?.matchIndex !== raft.log.lastIndex) return
   // The target can win only if a majority of the disks work. A forced transfer therefore waits
   // until the last entry is committed, which proves that (see stalled-leader.ts).
   if (transfer.isForced && raft.commitIndex < raft.log.lastIndex) return
+  // A target that is still founding would get no votes (see founding.ts).
+  if (target.sentCommit < CLUSTER_ID_INDEX && raft.commitIndex >= CLUSTER_ID_INDEX)
+    sendCommit(raft, target)
   disableLease(raft)
   raft.transfer = { ...transfer, timeoutNowSent: true }
   send(raft, { type: 'timeout-now', from: raft.id, to: transfer.to, term: raft.term })

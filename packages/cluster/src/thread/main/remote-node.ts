@@ -74,11 +74,11 @@ export function remoteNode<Result>(
   ): Promise<Value> =>
     requests.run('operations', waiting, (signal) => {
       warnUnknownCallOptions(name, waiting)
-      const { expectedIndex, force } = waiting
+      const { expectedIndex, force, isImmediate } = waiting
       const call = clone(`an argument of ${name}`, {
         name,
         args,
-        options: { expectedIndex, force },
+        options: { expectedIndex, force, isImmediate },
       })
       return approvals.run(waiting, status().term, (approval) =>
         worker.call('operate', { ...call, approval }, signal),

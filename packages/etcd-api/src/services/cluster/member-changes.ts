@@ -119,7 +119,7 @@ class Changes implements MemberChanges {
       if (!this.#isWanted()) throw errors.timeout
       try {
         const options = { expectedIndex, force: !strictReconfigCheck, isWanted: this.#isWanted }
-        const changed = node.changeMembership([change], options)
+        const changed = node.changeMembership([change], { ...options, isImmediate: true })
         return await (change.type === 'add-voter'
           ? this.#persistedByOldQuorum(status, changed)
           : changed)

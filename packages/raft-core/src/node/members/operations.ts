@@ -65,16 +65,34 @@ export class Operations {
     }
   }
 
-  transferLeadership(to: NodeId | null, { signal }: Waiting): Promise<void> {
+  /**
+   * Runs an operation once another node leads, or this node is ready to lead. After the request timeout
+   * it runs regardless, and reports what is missing.
+   */
+  #withLeader<Value>(operation: () => Promise<Value>, { signal }: Waiting): Promise<Value> {
+    const raft = this.#raft
+    const { deadline } = this.#ticker
+    const isDue = (): boolean =>
+      (raft.role === 'leader' ? raft.isEstablishedLeader : raft.leader !== null) ||
+      this.#ticker.now >= deadline
     return this.count(async () => {
+      if (!isDue()) await this.#scheduler.waitFor(() => isDue() || null, signal)
+      return operation()
+    })
+  }
+
+  transferLeadership(to: NodeId | null, waiting: Waiting): Promise<void> {
+    const transfer = async (): Promise<void> => {
       const { deadline } = this.#ticker
       const { transferee, term } = await this.#scheduler.submit(() => this.#startTransfer(to))
       await this.#scheduler.waitFor(() => {
         if (this.#raft.term === term && this.#raft.role === 'leader')
           return this.#whileLeader(transferee)
         return this.#afterLeadership(to, deadline)
-      }, signal)
-    })
+      }, waiting.signal)
+    }
+    // A new transfer replaces the current one, whose target may be down.
+    return this.#raft.transferring ? this.count(transfer) : this.#withLeader(transfer, waiting)
   }
 
   #startTransfer(to: NodeId | null): { readonly transferee: NodeId; readonly term: Term } {
@@ -125,15 +143,19 @@ export class Operations {
     changes: readonly MembershipChange[],
     options: MembershipChangeOptions,
   ): Promise<Membership> {
-    return this.count(() => this.#changeMembership(changes, options))
+    const change = (): Promise<Membership> => this.#changeMembership(changes, options)
+    return options.isImmediate === true ? this.count(change) : this.#withLeader(change, options)
   }
 
   addMember(peer: Peer, waiting: Waiting): Promise<Membership> {
-    return this.count(() => addMember(peer, this.#access(waiting), waiting))
+    return this.#withLeader(() => addMember(peer, this.#access(waiting), waiting), waiting)
   }
 
   replaceMember(replacement: Replacement, waiting: Waiting): Promise<Membership> {
-    return this.count(() => replaceMember(replacement, this.#access(waiting), waiting))
+    return this.#withLeader(
+      () => replaceMember(replacement, this.#access(waiting), waiting),
+      waiting,
+    )
   }
 
   #access(waiting: Waiting): NodeContext {
