@@ -61,6 +61,9 @@ export interface StateMachine<Result = unknown> {
    * Callers receive their results after the whole call, so return copies of any state that later
    * commands change.
    *
+   * It must have no side effects outside the state, because every member and every replay repeats them.
+   * It must not call the node, which cannot complete a request such as `propose` until `apply` returns.
+   *
    * The request timeout should be at least twenty times the longest call, so by default a call should take
    * at most 0.35 s. Longer calls can cause dropped proposals and leadership transfers, even under a
    * light load. Raise `requestTimeoutTicks`, or lower `maxApplyBytes` if large batches make the calls long.

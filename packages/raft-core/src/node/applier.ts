@@ -4,7 +4,7 @@ import { InvariantError, RaftError } from '../errors.ts'
 import type { NodeOptions } from '../options.ts'
 import type { Environment } from '../platform/environment.ts'
 import type { Raft } from '../protocol/raft.ts'
-import { ApplyMonitor } from '../state-machine/state-machine-mistakes.ts'
+import { ApplyMonitor, AWAITS_NODE } from '../state-machine/state-machine-mistakes.ts'
 import type { Entry, LogIndex, Term } from '../types.ts'
 import type { SafeWarn } from '../warnings/warnings.ts'
 import { DURATION, type MetricRecorder } from './metrics/recorder.ts'
@@ -14,6 +14,8 @@ import type { StateSnapshots } from './snapshots/state-snapshots.ts'
 type Snapshots = Pick<StateSnapshots, 'restore' | 'isReadingState' | 'noteCommand'>
 
 const NO_ENTRIES: readonly Entry[] = []
+/** Guards against a cycle of `cause` properties. */
+const MAX_CAUSES = 8
 
 /**
  * Applies committed entries to the state machine in log order, and resolves the corresponding
@@ -43,6 +45,8 @@ export class Applier<Result> {
   #readAhead = NO_ENTRIES
   /** Describes the latest batch. */
   readonly #timing = { endMs: 0, applyMs: 0 }
+  /** The errors of this node's requests that failed while the applier was busy. Created on demand. */
+  #requestErrors: WeakSet<Error> | null = null
 
   constructor(parts: {
     readonly raft: Raft
@@ -118,6 +122,11 @@ export class Applier<Result> {
   restoreUpTo(index: LogIndex): void {
     this.#restoreUpTo = index
     this.#isRestoring = true
+  }
+
+  /** Records the error of a request to this node, in case `apply` is waiting for that request. */
+  noteRequestError(error: RaftError): void {
+    if (this.#busy) (this.#requestErrors ??= new WeakSet()).add(error)
   }
 
   /**
@@ -227,8 +236,19 @@ export class Applier<Result> {
       ? this.#finishApply(commands, results, startMs)
       : Promise.resolve(results).then(
           (late) => this.#finishApply(commands, late, startMs),
-          (error: unknown) => Promise.reject(withEntries(error, commands)),
+          (error: unknown) => Promise.reject(withEntries(this.#explain(error), commands)),
         )
+  }
+
+  /**
+   * Only the error proves that `apply` waited for this node. Other callers also send requests during a
+   * slow call, even from its async context, and `apply` may have called another node.
+   */
+  #explain(error: unknown): unknown {
+    let cause = error
+    for (let depth = 0; cause instanceof Error && depth < MAX_CAUSES; depth++, cause = cause.cause)
+      if (this.#requestErrors?.has(cause)) return new TypeError(AWAITS_NODE, { cause: error })
+    return error
   }
 
   #finishApply(

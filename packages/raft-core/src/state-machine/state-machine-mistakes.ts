@@ -6,6 +6,11 @@ export const RETURNS_PROMISES: string =
   'apply returned an array with promises, which the node does not await, so commands can overlap ' +
   'and the members can diverge. Make apply async, and await each command before the next one'
 
+export const AWAITS_NODE: string =
+  'apply waited for a call to its own node, such as propose or read, but the node cannot complete ' +
+  'such a call until apply has returned. Every restart fails in the same way. Make the call in ' +
+  'a leader task instead (see runWhileLeader)'
+
 const REUSED =
   'another node has already applied commands to this state machine, so this node would apply ' +
   'them twice. Create a new state machine for each node and each restart'

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest'
-import type { StateMachine } from '../../src/index.ts'
+import type { RunningNode, StateMachine } from '../../src/index.ts'
 import { text } from '../support/messages.ts'
 import { ListMachine, watchOutcome, World } from '../support/world.ts'
 
@@ -85,4 +85,54 @@ test("a follower stops if restore ignores the leader's snapshot", async () => {
   watchOutcome(world.at('a').node.addMember({ id: 'b', address: 'at-b' }))
   await world.tick(10)
   expect(String(await node.stopped)).toMatch('restore read nothing')
+})
+
+/** Starts a cluster in which the `apply` method of one node awaits `call`. Returns that node's failure. */
+async function failureOf(id: string, call: (node: RunningNode, world: World) => Promise<unknown>) {
+  await using world = await World.of(['a', 'b', 'c'])
+  const { node, machine } = world.at(id)
+  Object.assign(machine, { apply: () => call(node, world) })
+  const stopped = watchOutcome(node.stopped)
+  await write(world)
+  await world.tick(80)
+  return stopped.value()
+}
+
+const learner = { type: 'add-learner', peer: { id: 'd', address: 'at-d' } } as const
+
+test.each<[string, string, (node: RunningNode) => Promise<unknown>]>([
+  ['propose', 'a', (node) => node.propose(text('y'))],
+  ['propose', 'b', (node) => node.propose(text('y'))],
+  ['read', 'a', (node) => node.read()],
+  ['read', 'b', (node) => node.read()],
+  ['changeMembership', 'a', (node) => node.changeMembership([learner])],
+  [
+    'propose and wraps its error',
+    'a',
+    (node) => node.propose(text('y')).catch((cause) => Promise.reject(new Error('no', { cause }))),
+  ],
+])('the failure names the mistake if apply awaits %s on node %s', async (_, id, call) => {
+  expect(await failureOf(id, call)).toMatchObject({
+    name: 'TypeError',
+    message: expect.stringMatching(/^apply waited for a call to its own node.*log entry \d+\)$/),
+    cause: expect.any(Error),
+  })
+})
+
+test("apply is not blamed for another node's timeout, while its own node's requests time out", async () => {
+  const failure = await failureOf('a', (_, world) => {
+    world.isolate('c')
+    return world.at('c').node.read()
+  })
+  expect(failure).toMatchObject({ name: 'RaftError', code: 'UNAVAILABLE' })
+})
+
+test('apply is not blamed for an unrelated error after a request has timed out', async () => {
+  const own = new Error('the disk is full')
+  own.cause = own
+  const failure = await failureOf('a', async (node) => {
+    await new Promise((timedOut) => void node.read().catch(timedOut))
+    throw own
+  })
+  expect(failure).toBe(own)
 })

@@ -29,6 +29,7 @@ export class Operations {
   readonly #options: NodeOptions
   readonly #ticker: Ticker
   readonly #transport: Transport
+  readonly #noteError: (error: RaftError) => void
   #count = 0
 
   constructor(parts: {
@@ -37,7 +38,9 @@ export class Operations {
     readonly options: NodeOptions
     readonly ticker: Ticker
     readonly transport: Transport
+    readonly noteError: (error: RaftError) => void
   }) {
+    this.#noteError = parts.noteError
     this.#transport = parts.transport
     this.#raft = parts.raft
     this.#scheduler = parts.scheduler
@@ -60,6 +63,9 @@ export class Operations {
     this.#count += 1
     try {
       return await operation()
+    } catch (error) {
+      if (error instanceof RaftError) this.#noteError(error)
+      throw error
     } finally {
       this.#count -= 1
     }

@@ -1,6 +1,6 @@
 import { assert, RaftError } from '../../errors.ts'
 import { onAbort } from '../../platform/waiting.ts'
-import type { LogIndex, NodeId, Term } from '../../types.ts'
+import type { LogIndex, Term } from '../../types.ts'
 import { catchRejection, warnOfFailure } from '../../warnings/callbacks.ts'
 import { COUNTER, type MetricRecorder } from '../metrics/recorder.ts'
 import type { Applied } from '../requests.ts'
@@ -99,12 +99,8 @@ export function isStillWanted<Result>(proposal: Proposal<Result>): boolean {
   return !proposal.settled
 }
 
-export function failAsUnknown<Result>(
-  proposal: Proposal<Result>,
-  why: string,
-  leader: NodeId | null = null,
-): void {
-  fail(proposal, new RaftError('OUTCOME_UNKNOWN', why, { leader }))
+export function failAsUnknown<Result>(proposal: Proposal<Result>, why: string): void {
+  fail(proposal, new RaftError('OUTCOME_UNKNOWN', why))
 }
 
 export function fail<Result>(proposal: Proposal<Result>, reason: unknown): void {
