@@ -8,7 +8,7 @@ import { once } from 'node:events'
 import { copyFileSync, readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { createInterface } from 'node:readline'
-import { findBlocks } from '../markdown.js'
+import { findBlocks, findInstallLines } from '../markdown.js'
 import { MAIN_EXAMPLES, removeData, REPLICA_EXAMPLE, runExample, splitImports } from './examples.js'
 import { newProject } from './home.js'
 
@@ -246,6 +246,25 @@ async function tryWorkerThread(project) {
   match(await project.run(bundled('')), /exclude the @coracle packages from the bundle/)
 }
 
+/** A route that runs the layers of the repository's README, including LevelDB's native addon. */
+const STORE_ROUTE = `
+  import { startKvStore } from '@coracle/kv-state-machine'
+  import { levelStorage } from '@coracle/storage-level'
+  import { tcpTransport } from '@coracle/transport-tcp'
+
+  const start = () => startKvStore({
+    id: 'a',
+    membership: [{ id: 'a', address: '' }],
+    storage: levelStorage({ location: 'store' }),
+    transport: tcpTransport({ id: 'a', cluster: 'next', listen: { host: '127.0.0.1', port: 0 } }),
+  })
+
+  export async function POST() {
+    const kv = await (globalThis.kv ??= start())
+    await kv.put('greeting', 'hello')
+    return new Response((await kv.get('greeting')).text)
+  }`
+
 async function tryNextJs({ home }) {
   const project = newProject(home)
   await project.installTools(
@@ -257,6 +276,8 @@ async function tryNextJs({ home }) {
     '@types/node@20',
   )
   await project.run(REPLICA_EXAMPLE.install)
+  await project.run(findInstallLines(readFileSync('README.md', 'utf8'))[0].command)
+  project.write('app/store/route.js', STORE_ROUTE)
   // Each code block starts with a comment that contains its file name.
   for (const code of findBlocks(PAGE, ['ts', 'tsx', 'js', 'jsx']))
     project.write(code.match(/\S+\.m?[jt]sx?/)[0], code)
@@ -274,6 +295,7 @@ async function tryNextJs({ home }) {
     const url = await readUrl(next.stdout)
     equal(await (await fetch(`${url}/visits`, { method: 'POST' })).text(), '1')
     match(await (await fetch(url)).text(), /<p>1 visits/)
+    equal(await (await fetch(`${url}/store`, { method: 'POST' })).text(), 'hello')
   } finally {
     next.kill('SIGKILL')
     await ended
