@@ -54,7 +54,8 @@ async function runExample({ code, installed, modules }: Omit<Example, 'page'>): 
     killSignal: 'SIGKILL',
   } as const
   const { stdout, stderr } = await run(process.execPath, ['example.mjs'], options)
-  expect(stderr).toBe('')
+  // Node 20 warns about its own fake timers.
+  expect(stderr.replace(/.*ExperimentalWarning: The MockTimers.*\n.*\n/, '')).toBe('')
   return stdout
 }
 
