@@ -52,7 +52,8 @@ const server = createServer((request, response) => {
 const failure = await Promise.race([replica.stopped, once(process, 'SIGTERM').then(() => null)])
 await replica.close()
 server.close().closeAllConnections()
-if (failure !== null) throw failure
+// A removed member can never run again, so a supervisor must not restart it.
+if (failure && Object(failure).code !== 'REMOVED') throw failure
 
 async function answer({
   method,

@@ -114,4 +114,6 @@ const failure = await Promise.race([terminated, server.member.stopped, mailing])
 await app.close()
 await shop.close()
 await server.close()
-if (failure) throw failure
+// A removed member can never run again, so a supervisor must not restart it.
+const isRemoved = Object(await server.member.stopped).code === 'REMOVED'
+if (failure && !isRemoved) throw failure

@@ -1,7 +1,7 @@
 /** Runs the service from "Running the key-value store with automatic membership" as separate processes. */
 import { execFile, spawn } from 'node:child_process'
 import { once } from 'node:events'
-import { mkdir, rm, writeFile } from 'node:fs/promises'
+import { mkdir, readFile, rm, writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import { promisify } from 'node:util'
 import { freeAddresses, freePorts } from '@coracle/tooling-test-support'
@@ -185,3 +185,18 @@ test.each(['file', 'LevelDB'] as const)(
     expect(flags.toSorted()).toEqual(['app/flags/restored', 'app/flags/saved'])
   },
 )
+
+test('a removed member exits without a failure', { timeout: 200_000 }, async () => {
+  const project = await compileService('file')
+  const file = join(project, 'service.mjs')
+  const leave = "process.on('SIGUSR2', () => kv.member.remove(kv.node.id).catch(() => {}))\n$&"
+  await writeFile(file, (await readFile(file, 'utf8')).replace('const failure =', leave))
+  const machines = await createMachines(project)
+  const addresses = machines.map(({ address }) => address)
+  const [first, ...others] = machines as [Machine, Machine, Machine]
+  for (const other of others) other.start(addresses)
+  await first.bootstrap(addresses)
+  first.start(addresses)
+  await first.setFlag('ready')
+  expect(await first.stop('SIGUSR2')).toEqual([0, null])
+})

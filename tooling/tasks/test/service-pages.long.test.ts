@@ -32,6 +32,11 @@ const routes = {
     return await db.transaction(placeOrder)
   },`
 
+const REMOVE_ON_SIGNAL = `process.on('SIGUSR2', () => {
+  const member = typeof replica === 'undefined' ? server.member : replica
+  member.remove(member.health().id).catch(() => {})
+})`
+
 /**
  * Writes a documentation page's code examples to a temporary project. Patches the examples to add
  * test routes and shorten their timer intervals.
@@ -47,7 +52,8 @@ async function prepare(page: string, files: readonly string[]): Promise<string> 
         .replace('startEmbedded({', '$& tickMs: 40,')
         .replace('backup: {', '$& intervalMs: 200,')
         .replace('@hourly', '*/2 * * * * *')
-        .replace('const routes = {', SLOW_ROUTES),
+        .replace('const routes = {', SLOW_ROUTES)
+        .replace('const failure =', `${REMOVE_ON_SIGNAL}\n$&`),
     )
   return cwd
 }
@@ -204,7 +210,7 @@ test.each([
   ['service', ['service.mjs', 'rescue.mjs'], 'POST /orders'],
   ['replicas', ['service.mjs', 'restore.mjs', 'recover.mjs'], 'GET /next'],
 ])(
-  'the cluster of %s.md is created once, in a step that exits',
+  'the cluster of %s.md is created once, and a removed member exits without a failure',
   LONG,
   async (name, files, write) => {
     const [peers, clients, web] = [await freePorts(3), await freePorts(3), await freePorts(3)]
@@ -231,7 +237,7 @@ test.each([
 
     // Neither a mount point nor a service that was started too early counts as data.
     await mkdir(join(cwd, 'data-0/lost+found'), { recursive: true })
-    const [early] = MEMBERS.map(startService)
+    const [early, , last] = MEMBERS.map(startService)
     let log = ''
     early!.stderr!.on('data', (text) => (log += text))
     await expect.poll(() => log, POLLING).toContain('run the bootstrap step here')
@@ -243,5 +249,9 @@ test.each([
     for (const port of web) await fetchText(port, 'GET /ready')
     await stop(first, 'SIGKILL')
     await fetchText(web[1]!, write)
+
+    startService(0)
+    for (const port of web) await fetchText(port, 'GET /ready')
+    expect(await stop(last!, 'SIGUSR2')).toBe(0)
   },
 )
