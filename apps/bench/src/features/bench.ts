@@ -1,5 +1,5 @@
 /**
- * Runs every feature of a store and its node in three processes, at two sizes. Reports the CPU time
+ * Runs every feature of a store and its node in three processes, at two sizes, and on an aged store. Reports the CPU time
  * of all members, and the longest turn of the event loop and the largest growth in memory of any member.
  */
 import { mkdtemp, rm } from 'node:fs/promises'
@@ -14,6 +14,12 @@ import type { Request, Setup } from './member.ts'
 import type { Usage } from './meter.ts'
 
 type Variant = Pick<Setup, 'state' | 'transport'> & { readonly at: 'leader' | 'follower' }
+
+/** The usage of each feature on one store. */
+interface Results {
+  readonly name: string
+  readonly usages: ReadonlyMap<string, Usage>
+}
 
 const MEMBER = fileURLToPath(new URL('features-member.js', import.meta.url))
 const SIZES = (process.env['CORACLE_BENCH_KEYS'] ?? '4e4,4e5').split(',').map(Number)
@@ -34,24 +40,40 @@ for (const state of ['memory', 'disk'] as const)
 
 async function benchVariant(variant: Variant, progress: (what: string) => void): Promise<Row[]> {
   const section = Object.values(variant).join(', ')
-  const results = new Map<string, (Usage & { size: number })[]>()
-  for (const size of SIZES)
-    for await (const [what, usage] of measure(variant, size)) {
-      progress(`${section}, n = ${figure(size)}: ${what}: a turn of ${figure(usage.turnMs)} ms`)
-      results.set(what, [...(results.get(what) ?? []), { ...usage, size }])
+  const measureAll = async (size: number, isAged: boolean): Promise<Results> => {
+    const name = `${isAged ? 'aged, ' : ''}n = ${figure(size)}`
+    const usages = new Map<string, Usage>()
+    for await (const [what, usage] of measure(variant, size, isAged)) {
+      progress(`${section}, ${name}: ${what}: a turn of ${figure(usage.turnMs)} ms`)
+      usages.set(what, usage)
     }
-  return [...results].map(([what, usages]) => {
-    const cells = COLUMNS.flatMap(([field, name]) =>
-      usages.map((usage) => [`${name}, n = ${figure(usage.size)}`, [Math.round(usage[field])]]),
+    return { name, usages }
+  }
+  const [firstSize = 0, ...otherSizes] = SIZES
+  const first = await measureAll(firstSize, false)
+  const aged = await measureAll(firstSize, true)
+  const all = [first, aged]
+  for (const size of otherSizes) all.push(await measureAll(size, false))
+  return [...first.usages].map(([what, { cpuMs }]) => {
+    const cells = COLUMNS.flatMap(([field, column]) =>
+      all.map(({ name, usages }) => [
+        `${column}, ${name}`,
+        [Math.round(usages.get(what)?.[field] ?? NaN)],
+      ]),
     )
-    return { section, what, unit: '', samples: Object.fromEntries(cells) }
+    const ratios = { 'CPU, aged / new': [(aged.usages.get(what)?.cpuMs ?? NaN) / cpuMs] }
+    return { section, what, unit: '', samples: Object.fromEntries(cells), ratios }
   })
 }
 
-async function* measure(variant: Variant, size: number): AsyncGenerator<[string, Usage]> {
+async function* measure(
+  variant: Variant,
+  size: number,
+  isAged: boolean,
+): AsyncGenerator<[string, Usage]> {
   const directory = await mkdtemp(join(tmpdir(), 'coracle-bench-'))
   const membership = (await freeAddresses(3)).map((address, at) => ({ id: `m${at}`, address }))
-  const setup = { ...variant, directory, size, membership }
+  const setup = { ...variant, directory, size, isAged, membership }
   const members = membership.map((self) =>
     spawnMember(process.execPath, [MEMBER, JSON.stringify([setup, self])]),
   )
@@ -71,6 +93,7 @@ async function* measure(variant: Variant, size: number): AsyncGenerator<[string,
   }
   try {
     await Promise.all(members.map((member) => member.readLine()))
+    await ask(members, 'past')
     yield ['txn, loading n keys', await run(null)]
     for (const name of Object.keys(FEATURES).filter((each) => PATTERN.test(each)))
       yield [name, await run(name)]

@@ -4,6 +4,7 @@ import { setTimeout as sleep } from 'node:timers/promises'
 import { restoreKvStore, type RunningKvStore } from '@coracle/kv-state-machine'
 import { type Peer, recoverCluster } from '@coracle/raft-core'
 import { levelStorage } from '@coracle/storage-level'
+import { fill, ITEMS, keyOf, list, repeat, TXN_OPERATIONS, VALUE } from './load.ts'
 
 /** The member that makes the calls. Its store has `size` keys with the prefix `items/`. */
 export interface Caller {
@@ -20,33 +21,11 @@ type Workload = () => Promise<unknown>
 /** Prepares a workload, which alone is measured. */
 type Feature = (caller: Caller) => Workload | Promise<Workload>
 
-const ITEMS = { prefix: 'items/' }
-const TXN_OPERATIONS = 1_000
-const VALUE = 'x'.repeat(100)
-
-const keyOf = (at: number, prefix = ITEMS.prefix): string => prefix + String(at).padStart(8, '0')
-const list = <Item>(length: number, make: (at: number) => Item): Item[] =>
-  Array.from({ length }, (_, at) => make(at))
-
-async function repeat(count: number, inFlight: number, call: (at: number) => Promise<unknown>) {
-  let next = 0
-  const lane = async (): Promise<void> => {
-    while (next < count) await call(next++)
-  }
-  await Promise.all(list(inFlight, lane))
-}
-
-export function fill(
-  kv: RunningKvStore,
-  count: number,
-  prefix?: string,
-  lease?: bigint,
-): Promise<void> {
-  const put = (at: number) => ({ put: keyOf(at, prefix), value: VALUE, lease })
-  return repeat(count / TXN_OPERATIONS, 2, (txn) =>
-    kv.txn({ success: list(TXN_OPERATIONS, (at) => put(txn * TXN_OPERATIONS + at)) }),
-  )
-}
+/** How often a small call is repeated, and how many are in flight. */
+const SMALL_CALLS = 10_000
+const SMALL_IN_FLIGHT = 100
+/** The number of compactions in a row of small compactions. */
+const COMPACTIONS = 300
 
 async function take(items: AsyncIterable<unknown>, count = Infinity): Promise<void> {
   let left = count
@@ -72,11 +51,56 @@ const withKeys =
   (caller) =>
     fill(caller.kv, caller.size, prefix).then(() => () => workload(caller))
 
+/** Repeats a small call. A first round is not measured, so that every store has compiled the code. */
+const small =
+  (call: (kv: RunningKvStore, at: number) => Promise<unknown>): Feature =>
+  async ({ kv, size }) => {
+    const workload = () => repeat(SMALL_CALLS, SMALL_IN_FLIGHT, (at) => call(kv, at % size))
+    await workload()
+    return workload
+  }
+
+const tenKeys = (at: number) => ({ from: keyOf(at), to: keyOf(at + 10) })
+
+/** Alternately puts and deletes one key, and returns the new revision. */
+async function changeOneKey(kv: RunningKvStore, at: number): Promise<number> {
+  return (await (at % 2 === 0 ? kv.put('changed', '') : kv.delete('changed'))).revision
+}
+
+/** Writes the oldest revisions of a store, so that a compaction can leave all later ones alone. */
+export function writeFirstRevisions(kv: RunningKvStore): Promise<void> {
+  return repeat(COMPACTIONS, 1, (at) => changeOneKey(kv, at))
+}
+
 /**
- * In this order, because later features compact the history and leave leases behind. Only the leader
+ * In this order, because later features delete keys, compact the history and leave leases behind. Only the leader
  * can call those whose names begin with `leader:`.
  */
 export const FEATURES: Readonly<Record<string, Feature>> = {
+  'small: get': small((kv, at) => kv.get(keyOf(at))),
+  'small: range of 10 keys': small((kv, at) => kv.range(tenKeys(at))),
+  'small: delete of an empty prefix': small((kv, at) => kv.delete({ prefix: `${keyOf(at)}/` })),
+  'small: open and close a watch': small(async (kv, at) => {
+    const watch = kv.watch(at % 2 === 0 ? keyOf(at) : tenKeys(at))
+    await Promise.all([watch.next(), kv.node.read().then(() => watch.return?.())])
+  }),
+  'small: put': small((kv, at) => kv.put(keyOf(at % 100, 'small/'), VALUE)),
+  'small: txn with a range of 10 keys': small((kv, at) =>
+    kv.txn({
+      compare: [{ key: 'absent', version: 0 }],
+      success: [{ put: 'flag', value: '' }, { get: tenKeys(at) }],
+    }),
+  ),
+  'small: grant, attach, renew and revoke a lease': small(async (kv, at) => {
+    const lease = await kv.leases.grant(3_600)
+    await kv.put(keyOf(at % 100, 'leased/'), '', { lease })
+    await kv.leases.renew(lease)
+    await kv.leases.revoke(lease)
+  }),
+  'small: metrics': small((kv) => kv.node.read().then(() => kv.metrics())),
+  'small: compact the oldest revision': plain(({ kv }) =>
+    repeat(COMPACTIONS, 1, (at) => kv.compact(at + 2, { physical: true })),
+  ),
   'put, n/10 in flight': plain(({ kv, size }) =>
     repeat(size / 10, size / 10, (at) => kv.put(keyOf(at), VALUE)),
   ),
@@ -109,9 +133,10 @@ export const FEATURES: Readonly<Record<string, Feature>> = {
       kv.txn({ success: [{ put: 'flag', value: '' }, { get }] }),
     )
   }),
-  'watch of the history': plain(({ kv, size }) =>
-    take(kv.watch(ITEMS, { startRevision: 1, previous: true }), size),
-  ),
+  'watch of the history': async ({ kv, size }) => {
+    const startRevision = (await kv.get(keyOf(0)))?.createRevision
+    return () => take(kv.watch(ITEMS, { startRevision, previous: true }), size)
+  },
   'watch, n/20 watchers of one key each': plain(({ kv, size }) =>
     Promise.all([...list(size / 20, (at) => take(kv.watch(keyOf(at)), 1)), fill(kv, size / 20)]),
   ),
@@ -155,6 +180,11 @@ export const FEATURES: Readonly<Record<string, Feature>> = {
     const { revision } = await kv.put('compacted', '')
     await kv.compact(revision, { physical: true })
   }),
+  'small: compact after one change': async ({ kv }) => {
+    const compact = async (at: number) => kv.compact(await changeOneKey(kv, at), { physical: true })
+    await repeat(COMPACTIONS / 10, 1, compact)
+    return () => repeat(COMPACTIONS, 1, compact)
+  },
   'lease, n/100 that renew themselves': plain(async ({ kv, size }) => {
     const leases = await Promise.all(list(size / 100, () => kv.lease(1)))
     await sleep(500 * (leases[0]?.ttl ?? 0))

@@ -9,7 +9,9 @@ import { levelStorage } from '@coracle/storage-level'
 import { freeAddresses } from '@coracle/tooling-test-support'
 import { grpcTransport } from '@coracle/transport-grpc'
 import { tcpTransport } from '@coracle/transport-tcp'
-import { type Caller, FEATURES, fill } from './features.ts'
+import { age, openIdleWatches } from './aging.ts'
+import { type Caller, FEATURES, writeFirstRevisions } from './features.ts'
+import { fill } from './load.ts'
 import { startMeter } from './meter.ts'
 
 export interface Setup {
@@ -17,10 +19,18 @@ export interface Setup {
   readonly transport: 'tcp' | 'grpc'
   readonly directory: string
   readonly size: number
+  readonly isAged: boolean
   /** The first member is the leader. */
   readonly membership: readonly [Peer, Peer, Peer]
 }
-export type Request = 'load' | 'settle' | 'begin' | 'run' | 'end' | { readonly prepare: string }
+export type Request =
+  | 'past'
+  | 'load'
+  | 'settle'
+  | 'begin'
+  | 'run'
+  | 'end'
+  | { readonly prepare: string }
 
 /** Three times the default, so that a long turn is measured instead of causing an election. */
 const ELECTION_TICKS = 30
@@ -59,7 +69,12 @@ process.exit()
 
 async function answer(request: Request): Promise<unknown> {
   const { kv } = member
-  if (request === 'load') await fill(kv, size)
+  if (request === 'past') {
+    if (setup.isAged) openIdleWatches(kv)
+    if (self.id !== membership[0].id) return null
+    await writeFirstRevisions(kv)
+    if (setup.isAged) await age(kv)
+  } else if (request === 'load') await fill(kv, size)
   else if (request === 'settle') {
     await kv.node.read()
     if (self.id !== membership[0].id && kv.node.status().role === 'leader')
