@@ -37,7 +37,7 @@ function selectNow(...[of, bounds, options]: Parameters<typeof select>): number[
 
 function del(mvcc: MvccStore, from: string, to: string): void {
   const bounds = toBounds({ key: bytes(from), rangeEnd: bytes(to) })
-  for (const key of finish(keysIn(mvcc.root, bounds))) mvcc.delete(key)
+  for (const key of finish(keysIn(mvcc, bounds))) mvcc.delete(key)
   mvcc.commit()
 }
 

@@ -138,7 +138,7 @@ function findVersions(of: Readable, lookup: Lookup): Versions | null {
   const keys: string[] = []
   const refs: Ref[] = []
   let bytes = 0
-  const scan = scanned(root, bounds, { end, descends }, (page, slot) => {
+  const scan = scanned({ root }, bounds, { end, descends }, (page, slot) => {
     const ref = newestBefore(log, page.ref(slot), end)
     if (!isLive(ref)) return true
     const key = decodeKey(page, slot)

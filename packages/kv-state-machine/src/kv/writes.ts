@@ -85,7 +85,7 @@ export function* deleteRange(
   if (request.prevKv) mvcc.counts.ranges += 1
   const bounds = toBounds(request)
   const previous = request.prevKv ? yield* select(mvcc, bounds, NEWEST) : null
-  const keys = yield* keysIn(mvcc.root, bounds)
+  const keys = yield* keysIn(mvcc, bounds)
   yield* forEach(keys, (key) => mvcc.delete(key))
   const revision = mvcc.readRevision
   const result: DeleteRangeResult = {

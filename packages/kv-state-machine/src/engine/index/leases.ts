@@ -48,6 +48,8 @@ export class Leases {
    * the command needs no isolation.
    */
   #before: Map<bigint, Map<Key, boolean>> | null = null
+  /** The leases that an isolated command has removed. Hashes and snapshots still include them. */
+  #removed: Lease[] = []
 
   get size(): number {
     return this.#leases.size * LEASE_BYTES + this.#attachments * ATTACHMENT_BYTES
@@ -89,7 +91,7 @@ export class Leases {
 
   /**
    * Isolates readers from subsequent changes. Until {@link show} is called, `keysOf` returns the
-   * keys that were attached at the time of this call.
+   * keys that were attached at the time of this call, and `freeze` includes removed leases.
    */
   hide(): void {
     this.#before = new Map()
@@ -97,6 +99,7 @@ export class Leases {
 
   show(): void {
     this.#before = null
+    this.#removed = []
   }
 
   /** Returns a new sequence number for a lease grant or renewal. */
@@ -122,6 +125,8 @@ export class Leases {
 
   /** Removes a lease. Its keys must already be detached. */
   remove(id: bigint): void {
+    const lease = this.#leases.get(id)
+    if (lease !== undefined && this.#before !== null) this.#removed.push(lease)
     this.#leases.delete(id)
   }
 
@@ -148,8 +153,9 @@ export class Leases {
     if (!changed.has(key)) changed.set(key, belonged)
   }
 
+  /** Copies all leases. */
   freeze(): LeasesView {
-    return { renewals: this.#renewals, leases: this.#leases.values() }
+    return { renewals: this.#renewals, leases: this.#leases.values().concat(this.#removed) }
   }
 
   /** Restores the renewal counter from a snapshot. Keys are reattached as the store loads them. */

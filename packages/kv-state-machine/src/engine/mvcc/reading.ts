@@ -17,7 +17,11 @@ export interface Readable extends KeySource {
   readonly root: Root
   readonly pins: Pins
   readonly compactRevision: number
+  /** Records that a scan has visited this many index entries. Immutable views do not count. */
+  addVisited?(entries: number): void
 }
+
+type Index = Pick<Readable, 'root' | 'addVisited'>
 
 interface SelectOptions {
   /** Revision to read at, or null for the latest. */
@@ -34,17 +38,18 @@ interface SelectOptions {
 
 /** Selects up to `limit` live keys from a range at the given revision, in key order. */
 export function* select(
-  { root, log, pins }: Readable,
+  of: Readable,
   bounds: Bounds,
   { revision, limit, hasEntries = false, descends = false }: SelectOptions,
 ): Task<Selection> {
+  const { log, pins } = of
   const end = revision === null ? Infinity : endOfRevision(log, revision)
   const selection = new Selection(pins, hasEntries)
   if (bounds.single) {
-    addKey(selection, { root, log }, bounds.from, end)
+    addKey(selection, of, bounds.from, end)
     return selection
   }
-  yield* scanned(root, bounds, { end, descends }, (page, slot) => {
+  yield* scanned(of, bounds, { end, descends }, (page, slot) => {
     selection.addVersion(log, page, slot, end)
     return selection.length < limit
   })
@@ -78,9 +83,9 @@ function addKey(
 }
 
 /** Returns the live keys in a range, in order. */
-export function* keysIn(root: Root, bounds: Bounds): Task<Key[]> {
+export function* keysIn(of: Index, bounds: Bounds): Task<Key[]> {
   const keys: Key[] = []
-  yield* scanned(root, bounds, { end: Infinity, descends: false }, (page, slot) => {
+  yield* scanned(of, bounds, { end: Infinity, descends: false }, (page, slot) => {
     if (isLive(page.ref(slot))) keys.push(page.key(slot))
     return true
   })
@@ -90,7 +95,7 @@ export function* keysIn(root: Root, bounds: Bounds): Task<Key[]> {
 /** Lists up to `limit` live keys in a range at the latest revision, in order. */
 export function* listKeys(of: Readable, bounds: Bounds, limit: number): Task<KeyList> {
   const keys = new KeyList(of)
-  yield* scannedPages(of.root, bounds, (page, from, to) => {
+  yield* scannedPages(of, bounds, (page, from, to) => {
     if (page.live === 0) return 1
     if (keys.length + to - from <= limit) keys.addNewest(page, from, to)
     else
@@ -99,6 +104,7 @@ export function* listKeys(of: Readable, bounds: Bounds, limit: number): Task<Key
     if (keys.length === limit) return null
     return 1
   })
+  of.addVisited?.(keys.length)
   return keys
 }
 
@@ -110,7 +116,7 @@ export function* count(of: Readable, bounds: Bounds, revision: number | null): T
   let total = 0
   // Use the page's current key count if no key in the page was created or deleted after the
   // requested revision.
-  yield* scannedPages(root, bounds, (page, from, to) => {
+  yield* scannedPages(of, bounds, (page, from, to) => {
     if (isStable(page, end) && to - from === page.count) {
       total += page.live
       return 1
@@ -123,7 +129,7 @@ export function* count(of: Readable, bounds: Bounds, revision: number | null): T
 }
 
 /** Counts the live keys in a range at the latest revision, in logarithmic time. */
-export function countNewest(root: Root, { from, to, single }: Bounds): number {
+function countNewest(root: Root, { from, to, single }: Bounds): number {
   if (single) return Number(isLive(findNewest(root, from)?.ref ?? NO_REF))
   const below = to === null ? root.live : rank(root, to)
   return Math.max(below - rank(root, from), 0)
@@ -141,11 +147,12 @@ function isStable(page: Page, end: Sequence): boolean {
  * towards the batch size, so that a scan over many such pages still yields regularly.
  */
 export function* scanned(
-  root: Root,
+  of: Index,
   bounds: Bounds,
   { end, descends }: { readonly end: Sequence; readonly descends: boolean },
   visit: (page: Page, slot: number) => boolean,
 ): Task<void> {
+  const { root } = of
   for (let rest = bounds; ;) {
     let left = BATCH_SIZE
     const visitPage = (page: Page, from: number, to: number): boolean => {
@@ -160,6 +167,7 @@ export function* scanned(
       return left > 0
     }
     scanPages(root, rest, visitPage, descends)
+    of.addVisited?.(BATCH_SIZE - left)
     if (left > 0) return
     yield
   }
@@ -170,10 +178,11 @@ export function* scanned(
  * null to stop.
  */
 function* scannedPages(
-  root: Root,
+  of: Index,
   bounds: Bounds,
   visit: (page: Page, from: number, to: number) => number | null,
 ): Task<void> {
+  const { root } = of
   for (let next = bounds.from; ;) {
     let left = BATCH_SIZE
     scanPages(root, { from: next, to: bounds.to }, (page, from, to) => {
@@ -183,6 +192,7 @@ function* scannedPages(
       if (left <= 0) next = `${page.key(to - 1)}\0`
       return left > 0
     })
+    of.addVisited?.(BATCH_SIZE - left)
     if (left > 0) return
     yield
   }
