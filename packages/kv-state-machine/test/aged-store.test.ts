@@ -1,10 +1,14 @@
 /** Tombstones, leases and keys that a command does not touch must not add to its work. */
+import * as fc from 'fast-check'
 import { afterEach, describe, expect, test, vi } from 'vitest'
 import { LeaseMap } from '../src/engine/index/lease-map.ts'
+import { Page } from '../src/engine/index/page.ts'
 import { Tree } from '../src/engine/index/tree.ts'
+import { Segment } from '../src/engine/log/segment.ts'
 import { encodeCommand, type KvCommand, type KvStateMachine, kvStateMachine } from '../src/index.ts'
 import { loop } from './on-disk.ts'
-import { apply, applyDelete, applyTxn, del, op, txn } from './requests.ts'
+import { command as anyCommand } from './random-commands.ts'
+import { apply, applyCompact, applyDelete, applyPut, applyTxn, del, op, txn } from './requests.ts'
 import { watch, watchRequest } from './watchers.ts'
 
 const KEYS = 3_000
@@ -121,5 +125,62 @@ describe('a long command', () => {
     await restored.restore(snapshots[0]!)
     expect(new Set([...hashes, restored.hash()]).size).toBe(1)
     expect(await machine.contents().leases()).toMatchObject([{ id: 2n }])
+  })
+})
+
+describe('a compaction', () => {
+  test('visits only the index pages with tombstones that it removes', () => {
+    const machine = kvStateMachine()
+    applyPut(machine, 'old')
+    applyDelete(machine, 'old')
+    fill(machine, 'deleted', KEYS)
+    applyDelete(machine, 'deleted/', 'deleted0')
+    const hasOld = () => machine.cooperative(loop).hasPrefix!('old')
+    expect(hasOld()).toBe(true)
+    const visits = vi.spyOn(Page.prototype, 'ref')
+    applyCompact(machine, 4)
+    expect(visits.mock.calls.length).toBeLessThan(KEYS / 4)
+    expect(hasOld()).toBe(false)
+  })
+
+  test('hashes only the segments that have changed, unlike a requested hash', async () => {
+    const machine = kvStateMachine({ segmentBytes: 1_000 })
+    fill(machine, 'kept', KEYS)
+    const cooperative = machine.cooperative(loop)
+    const reads = vi.spyOn(Segment.prototype, 'record')
+    const counts: number[] = []
+    for (let at = 0; at < 5; at++) {
+      applyPut(machine, `kept/${at * 500}`)
+      reads.mockClear()
+      const before = machine.hashKv(0)
+      expect(reads.mock.calls.length).toBeGreaterThanOrEqual(KEYS)
+      reads.mockClear()
+      applyCompact(machine, machine.revision)
+      expect(await cooperative.hashKvBefore(machine.revision)).toEqual(before)
+      counts.push(reads.mock.calls.length)
+    }
+    expect(counts.at(-1)).toBeLessThan(KEYS / 10)
+  })
+
+  test('saves the hash of the state before it, also while earlier hashes are pending', async () => {
+    const run = async (rounds: readonly (readonly [KvCommand[], number, boolean])[]) => {
+      const machine = kvStateMachine({ segmentBytes: 150, sweepAtOnce: 3, sweepPerCommand: 1 })
+      const cooperative = machine.cooperative(loop)
+      const expected = new Map<number, unknown>()
+      for (const [commands, back, waits] of rounds) {
+        machine.apply(commands.filter(({ type }) => type !== 'compact').map(toEntry))
+        const revision = machine.revision - back
+        if (revision <= Math.max(machine.compactRevision, 0)) continue
+        expected.set(revision, { ...machine.hashKv(revision), revision: expect.any(Number) })
+        applyCompact(machine, revision)
+        if (waits) await cooperative.finishCompaction!()
+      }
+      for (const [revision, hash] of expected)
+        expect(await cooperative.hashKvBefore(revision)).toEqual(hash)
+    }
+    const write = fc.nat(40).map((at) => inTxn({ success: [op.put(`k${at}`, 'v')] }))
+    const commands = fc.array(fc.oneof(write, write, anyCommand), { maxLength: 20, size: 'max' })
+    const rounds = fc.array(fc.tuple(commands, fc.nat(3), fc.boolean()), { maxLength: 10 })
+    await fc.assert(fc.asyncProperty(rounds, run), { numRuns: 60, seed: 1 })
   })
 })

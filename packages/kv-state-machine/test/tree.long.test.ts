@@ -97,6 +97,44 @@ describe('B+tree index', () => {
     )
   })
 
+  test('a purge finds every old tombstone after splits, merges and bulk loads', () => {
+    const round = fc.tuple(
+      fc.array(fc.tuple(fc.nat(2_000), fc.boolean()), { maxLength: 600, size: 'max' }),
+      fc.nat(300),
+      fc.boolean(),
+    )
+    fc.assert(
+      fc.property(fc.array(round, { minLength: 4, maxLength: 8 }), (rounds) => {
+        let tree = new Tree()
+        let sequence = 1
+        for (const [changes, back, reloads] of rounds) {
+          for (const [at, isDeleted] of changes) {
+            const ref = 2 * sequence++ + Number(isDeleted)
+            tree.set(`${at}/${'x'.repeat(900)}`, () => ({
+              ref,
+              createRevision: 2,
+              version: 1,
+              lease: 0n,
+            }))
+          }
+          const root = tree.freeze()
+          if (reloads) {
+            tree = new Tree()
+            for (const page of walkPages(root)) tree.append((owner) => page.copyFor(owner))
+          }
+          const before = 2 * (sequence - back)
+          const all = entries(root)
+          while (tree.root.oldestTombstone < before) tree.purge(before, 16)
+          expect(entries(tree.root)).toEqual(
+            all.filter(([, { ref }]) => isLive(ref) || ref >= before),
+          )
+          expect(entries(root)).toEqual(all)
+        }
+      }),
+      { numRuns: 10 },
+    )
+  })
+
   test('sequential inserts produce densely packed index pages', () => {
     const tree = new Tree()
     const version = { createRevision: 2, version: 1, lease: 0n }

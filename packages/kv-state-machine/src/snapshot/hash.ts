@@ -5,11 +5,12 @@ import type { Lease } from '../commands/types.ts'
 import { inOrder } from '../engine/index/leases.ts'
 import { endOfRevision, segmentIndex } from '../engine/log/change-log.ts'
 import { fetchRecords } from '../engine/log/fetch.ts'
+import type { RecordBytes } from '../engine/log/record-bytes.ts'
 import { RecordList } from '../engine/log/record-list.ts'
 import { encodedPair, readSub } from '../engine/log/record.ts'
 import type { Segment } from '../engine/log/segment.ts'
 import type { HistoryView, MvccView } from '../engine/mvcc/mvcc-store.ts'
-import { removedBy } from '../engine/mvcc/superseded.ts'
+import { type RecordSet, removedBy } from '../engine/mvcc/superseded.ts'
 import type { Sequence } from '../engine/ref.ts'
 import { type IoTask, mapped, type Task } from '../tasks/task.ts'
 
@@ -24,6 +25,18 @@ export interface KvHash {
   readonly hashRevision: number
 }
 
+/** The checksum of some changes, and the number of bytes that it covers. */
+interface Checksum {
+  readonly hash: number
+  readonly bytes: number
+}
+
+/**
+ * Caches the checksum of each segment's live records. Records are only appended or marked dead, so
+ * the two counts tell whether an entry is current.
+ */
+export type SegmentHashes = WeakMap<RecordBytes, Checksum & Pick<Segment, 'count' | 'liveCount'>>
+
 /** The initial hash value. etcd hashes the name of its bbolt bucket, `key`, before the data. */
 const BUCKET_HASH = crc32c(new TextEncoder().encode('key'))
 const UNDERSCORE = 0x5f
@@ -37,18 +50,21 @@ const TOMBSTONE = 0x74
  * - tombstones at the compacted revision, which members may or may not have removed
  * - versions that survived compaction but are superseded at the hashed revision
  *
- * Revision 0 means the latest revision. A negative revision hashes no entries.
+ * Revision 0 means the latest revision. A negative revision hashes no entries. With `cache`, old
+ * segments are read only if they have changed.
  */
-export function* hashChanges(view: HistoryView, revision: number): IoTask<KvHash> {
+export function* hashChanges(
+  view: HistoryView,
+  revision: number,
+  cache?: SegmentHashes,
+): IoTask<KvHash> {
   const { compactRevision } = view
   const hashRevision = revision === 0 ? view.revision : revision
   const to = endOfRevision(view.log, hashRevision)
-  const isVisible = yield* visibleBefore(view, to)
+  const superseded = yield* supersededBefore(view, to)
   // Exclude key versions that survived the last compaction but have since been overwritten. As in
   // etcd, they are included if the store has no keys at the hashed revision.
-  const isExcluded: Filter = (segment, slot) =>
-    isVisible !== null && segment.main(slot) <= compactRevision && !isVisible(segment, slot)
-  const { hash } = yield* hashLog(view, { to, isExcluded })
+  const { hash } = yield* hashLog(view, { to, superseded, cache })
   return { type: 'hash', hash, revision: view.revision, compactRevision, hashRevision }
 }
 
@@ -70,7 +86,7 @@ export function* hashRecentChanges(
   const [from, to] = [endOfRevision(log, compactRevision), endOfRevision(log, revision)]
   // Check whether any key existed at `revision`. As a shortcut, compare counts first: if the store
   // has 100 keys now and only 10 changes were made since, at least 90 keys already existed.
-  const hasVisibleKey = view.keyCount > log.end - to || (yield* visibleBefore(view, to)) !== null
+  const hasVisibleKey = view.keyCount > log.end - to || (yield* supersededBefore(view, to)) !== null
   if (!hasVisibleKey) return yield* hashChanges(view, revision)
   const recent = yield* hashLog(view, { from, to, continued: 0 })
   return { type: 'recent-hash', ...recent, compactRevision, hashRevision: revision }
@@ -88,23 +104,21 @@ export function* completeHash(recent: RecentHash, view: HistoryView): IoTask<KvH
   return { type: 'hash', hash, revision: view.revision, compactRevision, hashRevision }
 }
 
-type Filter = (segment: Segment, slot: number) => boolean
-
 /**
- * Returns a predicate that selects the key versions that were current at sequence number `end`.
+ * Returns the key versions that were replaced before sequence number `end`, but are not dead yet.
  * Returns null if the store had no keys at that point.
  */
-function* visibleBefore(
+function* supersededBefore(
   { log, sweep, compactRevision }: HistoryView,
   end: Sequence,
-): Task<Filter | null> {
+): Task<RecordSet | null> {
   const next = sweep.next < sweep.end ? sweep.next : endOfRevision(log, compactRevision)
   const superseded = yield* removedBy({ next, end, revision: 0 }, log)
-  const isVisible: Filter = (segment, slot) =>
+  const isVisible = (segment: Segment, slot: number): boolean =>
     !segment.isDead(slot) && !segment.isTombstone(slot) && !superseded.has(segment, slot)
   for (const segment of log.segments) {
     for (let slot = segment.slotFrom(end) - 1; slot >= 0; slot--)
-      if (isVisible(segment, slot)) return isVisible
+      if (isVisible(segment, slot)) return superseded
     yield
   }
   return null
@@ -113,7 +127,9 @@ function* visibleBefore(
 interface Hashed {
   readonly from?: Sequence
   readonly to: Sequence
-  readonly isExcluded?: Filter
+  /** These versions are excluded, unless they are newer than the compacted revision. */
+  readonly superseded?: RecordSet | null
+  readonly cache?: SegmentHashes | undefined
   /** Initial CRC value. */
   readonly continued?: number
 }
@@ -121,29 +137,50 @@ interface Hashed {
 /** Hashes the changes in [from, to), one segment per batch. */
 function* hashLog(
   { log, sweep, compactRevision }: HistoryView,
-  { from = 0, to, isExcluded, continued = BUCKET_HASH }: Hashed,
-): IoTask<{ readonly hash: number; readonly bytes: number }> {
+  { from = 0, to, superseded = null, cache, continued = BUCKET_HASH }: Hashed,
+): IoTask<Checksum> {
   const unswept = yield* removedBy(sweep, log)
-  const revisionKey = new RevisionKey()
+  const isExcluded = (segment: Segment, slot: number): boolean => {
+    if (segment.isDead(slot) || unswept.has(segment, slot)) return true
+    const main = segment.main(slot)
+    if (segment.isTombstone(slot) && main === compactRevision) return true
+    if (superseded === null || main > compactRevision) return false
+    return segment.isTombstone(slot) || superseded.has(segment, slot)
+  }
   let hash = continued
   let bytes = 0
   for (const segment of log.segments.slice(Math.max(segmentIndex(log.firsts, from), 0))) {
     const end = segment.slotFrom(to)
     if (end === 0) break
-    const list = new RecordList()
-    for (let slot = segment.slotFrom(from); slot < end; slot++) {
-      if (segment.isDead(slot) || unswept.has(segment, slot) || isExcluded?.(segment, slot))
-        continue
-      if (segment.isTombstone(slot) && segment.main(slot) === compactRevision) continue
-      list.add(segment, slot)
+    const { count, liveCount, records } = segment
+    const isCacheable =
+      segment.main(count - 1) < compactRevision &&
+      !unswept.hasAnyOf(segment) &&
+      superseded?.hasAnyOf(segment) === false
+    let part = isCacheable ? cache?.get(records) : undefined
+    if (part?.count !== count || part.liveCount !== liveCount) {
+      const list = new RecordList()
+      for (let slot = segment.slotFrom(from); slot < end; slot++)
+        if (!isExcluded(segment, slot)) list.add(segment, slot)
+      part = { ...(yield* hashRecords(list)), count, liveCount }
+      if (isCacheable) cache?.set(records, part)
+      yield
     }
-    for (const [at, record] of (yield* fetchRecords(list)).entries()) {
-      const key = revisionKey.of(segment, list.slot(at), readSub(record))
-      const pair = encodedPair(record)
-      hash = crc32c(pair, crc32c(key, hash))
-      bytes += key.length + pair.length
-    }
-    yield
+    hash = combineCrc32c(hash, part.hash, part.bytes)
+    bytes += part.bytes
+  }
+  return { hash, bytes }
+}
+
+function* hashRecords(list: RecordList): IoTask<Checksum> {
+  const revisionKey = new RevisionKey()
+  let hash = 0
+  let bytes = 0
+  for (const [at, record] of (yield* fetchRecords(list)).entries()) {
+    const key = revisionKey.of(list.segment(at), list.slot(at), readSub(record))
+    const pair = encodedPair(record)
+    hash = crc32c(pair, crc32c(key, hash))
+    bytes += key.length + pair.length
   }
   return { hash, bytes }
 }

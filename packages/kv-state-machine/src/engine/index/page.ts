@@ -57,6 +57,8 @@ const encoded = new Uint8Array(REF_BYTES + 8 + 8 + 8 + 10)
 export class Page {
   readonly owner: object
   readonly children: null = null
+  /** A lower bound on the references of the page's tombstones. Only compaction reads it. */
+  oldestTombstone: Ref = Infinity
   /** Common prefix of all keys in the page. */
   #prefix: Key = ''
   #count = 0
@@ -86,6 +88,7 @@ export class Page {
       const versionAt = skipVarint(bytes, cursor.at)
       let end = skipVarint(bytes, versionAt)
       if (isLive(ref)) page.#live += 1
+      page.#noteTombstone(ref)
       if (ref > page.#stableSince) page.#stableSince = ref
       if ((bytes[versionAt] as number) & HAS_LEASE) {
         end = skipVarint(bytes, end)
@@ -233,6 +236,7 @@ export class Page {
     const length = encode(newest)
     this.#resize(slot, at + length)
     this.#write(at, length)
+    this.#noteTombstone(newest.ref)
     if (isLive(newest.ref) === isLive(before)) return
     this.#live += isLive(before) ? -1 : 1
     this.#stableSince = newest.ref
@@ -253,6 +257,7 @@ export class Page {
     let at = writeVarint(this.#bytes, start, rest)
     for (let i = from; i < key.length; i++) this.#bytes[at++] = key.charCodeAt(i)
     this.#write(at, length)
+    this.#noteTombstone(newest.ref)
     this.#live += Number(isLive(newest.ref))
     this.#stableSince = newest.ref
   }
@@ -262,6 +267,18 @@ export class Page {
     this.#resize(slot, this.#offset(slot))
     this.#offsets.copyWithin(slot, slot + 1, this.#count + 1)
     this.#count -= 1
+  }
+
+  /** Returns the keys of the tombstones older than `before`. The caller must remove them. */
+  takeTombstones(before: Ref): Key[] {
+    const keys: Key[] = []
+    this.oldestTombstone = Infinity
+    for (let slot = 0; slot < this.#count; slot++) {
+      const ref = this.ref(slot)
+      if (ref >= before) this.#noteTombstone(ref)
+      else if (!isLive(ref)) keys.push(this.key(slot))
+    }
+    return keys
   }
 
   /** Splits the page, moving entries at or after `slot` into a new page. */
@@ -312,6 +329,12 @@ export class Page {
     }
     this.#live += page.liveBetween(from, to)
     this.#stableSince = Math.max(this.#stableSince, page.#stableSince)
+    if (page.#live < page.#count)
+      for (let slot = from; slot < to; slot++) this.#noteTombstone(page.ref(slot))
+  }
+
+  #noteTombstone(ref: Ref): void {
+    if (ref < this.oldestTombstone && !isLive(ref)) this.oldestTombstone = ref
   }
 
   #become(other: Page): void {
@@ -319,6 +342,7 @@ export class Page {
     this.#count = other.#count
     this.#live = other.#live
     this.#stableSince = other.#stableSince
+    this.oldestTombstone = other.oldestTombstone
     this.#offsets = other.#offsets
     this.#bytes = other.#bytes
   }

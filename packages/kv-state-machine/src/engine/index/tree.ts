@@ -1,5 +1,6 @@
 import { PAGE_BYTES } from '../sizes.ts'
 import type { Key } from '../key.ts'
+import type { Ref } from '../ref.ts'
 import { type Newest, Page } from './page.ts'
 
 /** The maximum number of children of an inner node. */
@@ -23,6 +24,8 @@ interface Inner {
   readonly keys: Key[]
   /** The number of live keys in the subtree. */
   live: number
+  /** A lower bound on the references of the subtree's tombstones. Only compaction reads it. */
+  oldestTombstone: Ref
 }
 
 type TreeNode = Page | Inner
@@ -95,6 +98,28 @@ export class Tree {
     this.#root = root.children !== null && root.children.length === 1 ? childAt(root, 0) : root
   }
 
+  /**
+   * Removes about `limit` tombstones that are older than `before`, and returns their keys. Subtrees
+   * without such tombstones are skipped.
+   */
+  purge(before: Ref, limit: number): Key[] {
+    const keys: Key[] = []
+    let pages = 0
+    const collect = (node: TreeNode): void => {
+      if (node.oldestTombstone >= before || pages + keys.length >= limit) return
+      if (node.children === null) {
+        pages += 1
+        keys.push(...node.takeTombstones(before))
+      } else {
+        for (const child of node.children) collect(child)
+        node.oldestTombstone = findOldestTombstone(node.children)
+      }
+    }
+    collect(this.#root)
+    for (const key of keys) this.remove(key)
+    return keys
+  }
+
   #replaceRoot(root: TreeNode, sibling: TreeNode | null): void {
     this.#root = sibling === null ? root : inner(this.#owner, [this.#separator], [root, sibling])
   }
@@ -109,6 +134,7 @@ export class Tree {
     }
     const at = node.keys.length
     node.live += page.live
+    node.oldestTombstone = Math.min(node.oldestTombstone, page.oldestTombstone)
     return this.#addSibling(node, at, this.#appendBelow(childAt(node, at), page))
   }
 
@@ -121,6 +147,11 @@ export class Tree {
     const liveBefore = child.live
     const sibling = this.#setBelow(child, key, next)
     node.live = before + child.live + (sibling?.live ?? 0) - liveBefore
+    node.oldestTombstone = Math.min(
+      node.oldestTombstone,
+      child.oldestTombstone,
+      sibling?.oldestTombstone ?? Infinity,
+    )
     return this.#addSibling(node, at, sibling)
   }
 
@@ -189,6 +220,7 @@ export class Tree {
       a.keys.push(node.keys[left] ?? '', ...b.keys)
       a.children.push(...b.children)
       a.live += b.live
+      a.oldestTombstone = Math.min(a.oldestTombstone, b.oldestTombstone)
     }
     node.keys.splice(left, 1)
     node.children.splice(left + 1, 1)
@@ -204,8 +236,14 @@ export class Tree {
   #own(node: TreeNode): TreeNode {
     if (node.owner === this.#owner) return node
     if (node.children === null) return node.copyFor(this.#owner)
-    const { keys, children, live } = node
-    return { owner: this.#owner, children: children.slice(), keys: keys.slice(), live }
+    const { keys, children, live, oldestTombstone } = node
+    return {
+      owner: this.#owner,
+      children: children.slice(),
+      keys: keys.slice(),
+      live,
+      oldestTombstone,
+    }
   }
 }
 
@@ -294,7 +332,11 @@ function slotFrom(page: Page, key: Key): number {
 function inner(owner: Owner, keys: Key[], children: TreeNode[]): Inner {
   let live = 0
   for (const child of children) live += child.live
-  return { owner, children, keys, live }
+  return { owner, children, keys, live, oldestTombstone: findOldestTombstone(children) }
+}
+
+function findOldestTombstone(nodes: readonly TreeNode[]): Ref {
+  return nodes.reduce((oldest, node) => Math.min(oldest, node.oldestTombstone), Infinity)
 }
 
 /** Returns a node's fill factor, from 0 to 1. */

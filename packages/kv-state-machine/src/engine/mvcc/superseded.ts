@@ -31,6 +31,10 @@ export class RecordSet {
     bits[slot >> 3] = (bits[slot >> 3] as number) | (1 << (slot & 7))
   }
 
+  hasAnyOf(segment: Segment): boolean {
+    return this.#bits.has(segment)
+  }
+
   has(segment: Segment, slot: number): boolean {
     return ((this.#bits.get(segment)?.[slot >> 3] ?? 0) & (1 << (slot & 7))) !== 0
   }
