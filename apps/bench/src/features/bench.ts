@@ -9,7 +9,7 @@ import { fileURLToPath } from 'node:url'
 import { freeAddresses } from '@coracle/tooling-test-support'
 import { type MemberProcess, spawnMember } from '../member-process.ts'
 import { type Bench, figure, type Row } from '../report.ts'
-import { FEATURES } from './features.ts'
+import { FEATURES, SHORT_FEATURES } from './features.ts'
 import type { Request, Setup } from './member.ts'
 import type { Usage } from './meter.ts'
 
@@ -24,6 +24,8 @@ interface Results {
 const MEMBER = fileURLToPath(new URL('features-member.js', import.meta.url))
 const SIZES = (process.env['CORACLE_BENCH_KEYS'] ?? '4e4,4e5').split(',').map(Number)
 const PATTERN = new RegExp(process.env['CORACLE_BENCH_FEATURES'] ?? '')
+/** A short feature is repeated until its rounds have covered this many keys. */
+const SHORT_FEATURE_KEYS = 200_000
 const COLUMNS = [
   ['cpuMs', 'CPU ms'],
   ['turnMs', 'turn ms'],
@@ -83,10 +85,12 @@ async function* measure(
     if (feature !== null) await ask(callers, { prepare: feature })
     await ask(members, 'settle')
     await ask(members, 'begin')
-    await ask(callers, feature === null ? 'load' : 'run')
+    const isShort = feature !== null && feature in SHORT_FEATURES
+    const rounds = isShort ? Math.ceil(SHORT_FEATURE_KEYS / size) : 1
+    for (let left = rounds; left > 0; left--) await ask(callers, feature === null ? 'load' : 'run')
     const usages = await ask<Usage>(members, 'end')
     return {
-      cpuMs: usages.reduce((sum, { cpuMs }) => sum + cpuMs, 0),
+      cpuMs: usages.reduce((sum, { cpuMs }) => sum + cpuMs, 0) / rounds,
       turnMs: Math.max(...usages.map(({ turnMs }) => turnMs)),
       mebibytes: Math.max(...usages.map(({ mebibytes }) => mebibytes)),
     }

@@ -72,35 +72,8 @@ export function writeFirstRevisions(kv: RunningKvStore): Promise<void> {
   return repeat(COMPACTIONS, 1, (at) => changeOneKey(kv, at))
 }
 
-/**
- * In this order, because later features delete keys, compact the history and leave leases behind. Only the leader
- * can call those whose names begin with `leader:`.
- */
-export const FEATURES: Readonly<Record<string, Feature>> = {
-  'small: get': small((kv, at) => kv.get(keyOf(at))),
-  'small: range of 10 keys': small((kv, at) => kv.range(tenKeys(at))),
-  'small: delete of an empty prefix': small((kv, at) => kv.delete({ prefix: `${keyOf(at)}/` })),
-  'small: open and close a watch': small(async (kv, at) => {
-    const watch = kv.watch(at % 2 === 0 ? keyOf(at) : tenKeys(at))
-    await Promise.all([watch.next(), kv.node.read().then(() => watch.return?.())])
-  }),
-  'small: put': small((kv, at) => kv.put(keyOf(at % 100, 'small/'), VALUE)),
-  'small: txn with a range of 10 keys': small((kv, at) =>
-    kv.txn({
-      compare: [{ key: 'absent', version: 0 }],
-      success: [{ put: 'flag', value: '' }, { get: tenKeys(at) }],
-    }),
-  ),
-  'small: grant, attach, renew and revoke a lease': small(async (kv, at) => {
-    const lease = await kv.leases.grant(3_600)
-    await kv.put(keyOf(at % 100, 'leased/'), '', { lease })
-    await kv.leases.renew(lease)
-    await kv.leases.revoke(lease)
-  }),
-  'small: metrics': small((kv) => kv.node.read().then(() => kv.metrics())),
-  'small: compact the oldest revision': plain(({ kv }) =>
-    repeat(COMPACTIONS, 1, (at) => kv.compact(at + 2, { physical: true })),
-  ),
+/** On a small store, these take too little time for a comparison, so they run several times. */
+export const SHORT_FEATURES: Readonly<Record<string, Feature>> = {
   'put, n/10 in flight': plain(({ kv, size }) =>
     repeat(size / 10, size / 10, (at) => kv.put(keyOf(at), VALUE)),
   ),
@@ -147,12 +120,53 @@ export const FEATURES: Readonly<Record<string, Feature>> = {
     ]),
   ),
   mirror: plain(async ({ kv }) => (await kv.mirror(ITEMS)).close()),
-  'mirror, n/100 callers of reached': async ({ kv, size }) => {
+  'mirror, n/100 callers of reached': plain(async ({ kv, size }) => {
     const mirror = await kv.mirror({ prefix: 'mirrored/' })
     const write = async (at: number): Promise<void> =>
       mirror.reached((await kv.put(keyOf(at, 'mirrored/'), '')).revision)
-    return () => repeat(size / 100, size / 100, write).finally(() => mirror.close())
-  },
+    await repeat(size / 100, size / 100, write).finally(() => mirror.close())
+  }),
+  'read, n/10 in flight': plain(({ kv, size }) =>
+    repeat(size / 10, size / 10, () => kv.node.read()),
+  ),
+  'status, metrics and reconfigure, n/100 times': plain(({ kv, size }) =>
+    repeat(size / 100, 1, async () => {
+      await Promise.all([take(kv.node.watch(), 1), kv.node.reconfigure({}), kv.node.read()])
+      return [kv.node.status(), kv.metrics()]
+    }),
+  ),
+}
+
+/**
+ * In this order, because later features delete keys, compact the history and leave leases behind. Only the leader
+ * can call those whose names begin with `leader:`.
+ */
+export const FEATURES: Readonly<Record<string, Feature>> = {
+  'small: get': small((kv, at) => kv.get(keyOf(at))),
+  'small: range of 10 keys': small((kv, at) => kv.range(tenKeys(at))),
+  'small: delete of an empty prefix': small((kv, at) => kv.delete({ prefix: `${keyOf(at)}/` })),
+  'small: open and close a watch': small(async (kv, at) => {
+    const watch = kv.watch(at % 2 === 0 ? keyOf(at) : tenKeys(at))
+    await Promise.all([watch.next(), kv.node.read().then(() => watch.return?.())])
+  }),
+  'small: put': small((kv, at) => kv.put(keyOf(at % 100, 'small/'), VALUE)),
+  'small: txn with a range of 10 keys': small((kv, at) =>
+    kv.txn({
+      compare: [{ key: 'absent', version: 0 }],
+      success: [{ put: 'flag', value: '' }, { get: tenKeys(at) }],
+    }),
+  ),
+  'small: grant, attach, renew and revoke a lease': small(async (kv, at) => {
+    const lease = await kv.leases.grant(3_600)
+    await kv.put(keyOf(at % 100, 'leased/'), '', { lease })
+    await kv.leases.renew(lease)
+    await kv.leases.revoke(lease)
+  }),
+  'small: metrics': small((kv) => kv.node.read().then(() => kv.metrics())),
+  'small: compact the oldest revision': plain(({ kv }) =>
+    repeat(COMPACTIONS, 1, (at) => kv.compact(at + 2, { physical: true })),
+  ),
+  ...SHORT_FEATURES,
   'delete, with a mirror': async ({ kv, size }) => {
     await fill(kv, size, 'a/')
     const mirror = await kv.mirror({ prefix: 'a/' })
@@ -191,15 +205,6 @@ export const FEATURES: Readonly<Record<string, Feature>> = {
     await Promise.all(leases.map((lease) => lease.close()))
   }),
   'grant n leases': plain(({ kv, size }) => repeat(size, 1_000, () => kv.leases.grant(3_600))),
-  'read, n/10 in flight': plain(({ kv, size }) =>
-    repeat(size / 10, size / 10, () => kv.node.read()),
-  ),
-  'status, metrics and reconfigure, n/100 times': plain(({ kv, size }) =>
-    repeat(size / 100, 1, async () => {
-      await Promise.all([take(kv.node.watch(), 1), kv.node.reconfigure({}), kv.node.read()])
-      return [kv.node.status(), kv.metrics()]
-    }),
-  ),
   snapshot: plain(({ kv }) => kv.node.snapshot()),
   'backup, restore and recovery': plain(async ({ kv, location }) => {
     const self = { id: 'restored', address: '' }
