@@ -20,6 +20,8 @@ export async function age(kv: RunningKvStore): Promise<void> {
 export function openIdleWatches(kv: RunningKvStore): void {
   for (let at = 0; at < IDLE_WATCHERS; at++) {
     const key = keyOf(at, 'aged/watched/')
-    void kv.watch(at % 2 === 0 ? key : { prefix: key }).next()
+    kv.watch(at % 2 === 0 ? key : { prefix: key })
+      .next()
+      .catch(console.error)
   }
 }
