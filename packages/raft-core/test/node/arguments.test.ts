@@ -94,6 +94,15 @@ describe('defensive copies', () => {
     },
   )
 
+  test('propose() does not copy a command that is too large', async () => {
+    await using world = await World.of(['a'])
+    const command = new Uint8Array(64 << 20)
+    const before = process.memoryUsage().arrayBuffers
+    const proposal = world.at('a').node.propose(command)
+    expect(process.memoryUsage().arrayBuffers - before).toBeLessThan(1 << 20)
+    await expect(proposal).rejects.toMatchObject({ code: 'PROPOSAL_TOO_LARGE' })
+  })
+
   test('changeMembership() copies its arguments', async () => {
     await using world = await World.of(['a'])
     const reused = { ...peer }

@@ -103,6 +103,7 @@ export function remoteNode<Result>(
         const { consistency = 'linearizable' } = options
         return worker.call('read', clone('consistency', consistency), signal)
       }),
+    maxCommandBytes: () => requests.options.maxCommandBytes,
     readLog: (from) => requests.run('operations', {}, () => worker.call('readLog', from)),
     snapshot: (waiting = {}) =>
       requests.run('operations', waiting, (signal) => {
