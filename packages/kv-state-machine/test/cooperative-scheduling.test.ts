@@ -257,7 +257,8 @@ describe('cooperative scheduling', () => {
           expect(loop.machine.range(ALL)).toMatchObject({ count: keys.length, revision: before })
         })
         expect(result).toMatchObject({ type: 'delete-range', deleted: keys.length })
-        expect(Math.max(...made)).toBeLessThanOrEqual(2)
+        // A change has a second event if another watcher wants its previous pair.
+        expect(Math.max(...made)).toBeLessThanOrEqual(count === 1 ? 2 : 4)
         expect(made.filter((events) => events > 0).length).toBeGreaterThanOrEqual(9)
         for (const { batches } of received) expect(batches).toHaveLength(1)
         for (const { events } of received)

@@ -1,7 +1,7 @@
 /** Copies watch events out of the state machine's memory. */
 import type { KeyValue } from '../commands/types.ts'
 import { BATCH_SIZE } from '../tasks/batch-size.ts'
-import type { WatchEvent } from '../watch/watch.ts'
+import type { WatchBatch, WatchEvent } from '../watch/watch.ts'
 import type { KvEvent } from './contract.ts'
 import { costOfPair, toPair } from './pair.ts'
 import type { WorkBudget } from './work-budget.ts'
@@ -9,12 +9,14 @@ import type { WorkBudget } from './work-budget.ts'
 /** The most key and value bytes that are copied while a batch is delivered. */
 const MAX_COPIED_BYTES = 1 << 20
 const EVENT_OVERHEAD_BYTES = 256
+/** While all watches together hold this many bytes, their buffers share the copies of new events. */
+const MAX_UNSHARED_BYTES = 16 << 20
 
 /** A consumer's own event, or a shared event that is converted when the consumer reads it. */
 export type Buffered = KvEvent | WatchEvent
 
 interface BufferedEvents {
-  readonly events: readonly Buffered[]
+  readonly lists: readonly (readonly Buffered[])[]
   /** The estimated memory. For a large batch, it is a lower bound that exceeds any watch's buffer. */
   readonly bytes: number
 }
@@ -28,6 +30,8 @@ interface BufferedEvents {
  * now, their buffers share one private copy instead.
  */
 export class EventCopies {
+  /** The bytes that all watches have received, and their consumers have not read yet. */
+  heldBytes: number = 0
   readonly #budget: WorkBudget
   readonly #batches = new WeakMap<readonly WatchEvent[], BufferedEvents>()
   readonly #events = new WeakMap<WatchEvent, WatchEvent>()
@@ -36,17 +40,21 @@ export class EventCopies {
     this.#budget = budget
   }
 
-  of(events: readonly WatchEvent[], hasPrevious: boolean): BufferedEvents {
-    if (events.length >= BATCH_SIZE) return { events, bytes: events.length * EVENT_OVERHEAD_BYTES }
+  of(batch: WatchBatch, hasPrevious: boolean): BufferedEvents {
+    const count = batch.chunks?.reduce((sum, { length }) => sum + length, 0) ?? batch.events.length
+    if (count >= BATCH_SIZE)
+      return { lists: batch.chunks ?? [batch.events], bytes: count * EVENT_OVERHEAD_BYTES }
+    const { events } = batch
     const known = this.#batches.get(events)
     if (known !== undefined) return known
     let payload = 0
     for (const { kv, prevKv } of events) payload += sizeOf(kv) + (prevKv ? sizeOf(prevKv) : 0)
     const bytes = payload + events.length * EVENT_OVERHEAD_BYTES
     const isSmall = payload <= MAX_COPIED_BYTES
-    if (isSmall && this.#budget.trySpend(events.length + (payload >> 10)))
-      return { events: events.map((event) => toKvEvent(event, hasPrevious)), bytes }
-    const shared = { events: isSmall ? events.map((event) => this.#copy(event)) : events, bytes }
+    const mayOwn = isSmall && this.heldBytes < MAX_UNSHARED_BYTES
+    if (mayOwn && this.#budget.trySpend(events.length + (payload >> 10)))
+      return { lists: [events.map((event) => toKvEvent(event, hasPrevious))], bytes }
+    const shared = { lists: [isSmall ? events.map((event) => this.#copy(event)) : events], bytes }
     this.#batches.set(events, shared)
     return shared
   }

@@ -56,12 +56,12 @@ export class IntervalIndex<Member extends object> {
 
   /**
    * Calls `visit` for every item whose range contains `key`. The callback must not modify the
-   * index.
+   * index. If `after` is given, it must be below `key`, and ranges that also contain it are skipped.
    */
-  forEach(key: Key, visit: (member: Member) => void): void {
+  forEach(key: Key, visit: (member: Member) => void, after: Key | null = null): void {
     const members = this.#singles.get(key)
     if (members !== undefined) visitAll(members, visit)
-    stab(this.#root, key, visit)
+    stab(this.#root, key, visit, after)
   }
 
   /** Whether the range of any item contains `key`. */
@@ -78,12 +78,14 @@ function stab<Member extends object>(
   node: IntervalNode<Member> | null,
   key: Key,
   visit: (member: Member) => void,
+  after: Key | null,
 ): void {
   if (node === null || !isBelow(key, node.furthest)) return
-  stab(node.left, key, visit)
+  if (after !== null && node.from <= after) return stab(node.right, key, visit, after)
+  stab(node.left, key, visit, after)
   if (key < node.from) return
   if (isBelow(key, node.to)) visitAll(node.members, visit)
-  stab(node.right, key, visit)
+  stab(node.right, key, visit, after)
 }
 
 function insert<Member extends object>(

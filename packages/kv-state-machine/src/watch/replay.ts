@@ -42,6 +42,10 @@ export interface Published {
 const READ_COST = 8
 /** The cost of reading one change, relative to the cost of visiting one index entry. */
 const STEPS_PER_CHANGE = 16
+/** A read for one watcher never causes a switch to log scanning if it has fewer changes. */
+const FEW_CHANGES = 16
+/** The changes that concurrent watchers may read separately, however short the history is. */
+const MAX_UNSHARED_CHANGES = 16_000
 
 /**
  * Replays history to watchers that are catching up. For a single key or a rarely modified range,
@@ -67,6 +71,8 @@ export class Replay implements TaskSource {
    */
   readonly #scanners = new Set<Watch>()
   #serveSlowestNext = false
+  /** The changes that were read for single watchers, since several streams have been catching up. */
+  #unshared = 0
 
   constructor(hub: Published, pace: ReplayLimits) {
     this.#hub = hub
@@ -84,6 +90,7 @@ export class Replay implements TaskSource {
   refresh(stream: Stream): void {
     if (stream.isPaused || stream.behind.size === 0) this.#ready.delete(stream)
     else this.#ready.add(stream)
+    if (this.#ready.size < 2) this.#unshared = 0
   }
 
   /** Replays history for one event-loop iteration. */
@@ -150,10 +157,22 @@ export class Replay implements TaskSource {
       ? { window: planKey(mvcc, bounds.from, span), steps: 0 }
       : planInterval(mvcc, bounds, span)
     const cost = Math.floor(steps / STEPS_PER_CHANGE)
-    if (window !== null) return cost + (yield* this.#read(watch, new ReplayBatch([watch]), window))
-    // The range is too expensive for index lookups, so switch its watchers to log scanning.
+    if (window !== null && !this.#shouldShare(window))
+      return cost + (yield* this.#read(watch, new ReplayBatch([watch]), window))
+    // Separate reads are too expensive, so switch the group's watchers to log scanning.
     for (const member of members) if (member.isReading) this.#scanners.add(member)
     return cost
+  }
+
+  /**
+   * Each separate read creates its own events, which a slow consumer retains. Once those reads have
+   * cost more than a scan of this history, the remaining watchers share one.
+   */
+  #shouldShare({ length, span }: HistoryWindow): boolean {
+    if (length < FEW_CHANGES || this.#ready.size < 2) return false
+    if (this.#unshared > Math.max(span.to - span.from, MAX_UNSHARED_CHANGES)) return true
+    this.#unshared += length
+    return false
   }
 
   /**
@@ -181,11 +200,12 @@ export class Replay implements TaskSource {
         return changesPerTurn
       }
       if (!isValid()) return changesPerTurn
-      const count = batch.collect(changes)
-      if (count === changes.length && !window.isTruncated) break
+      yield* batch.collect(changes)
+      if (!isValid()) return changesPerTurn
+      if (!window.isTruncated) break
       // The batch was truncated. Finish its last revision, because clients can only resume at
       // revision boundaries.
-      const last = changes[count - 1] as FetchedChange
+      const last = changes.at(-1) as FetchedChange
       revision = last.main
       const rest = { from: last.sequence + 1, to: mvcc.endOfRevision(revision) }
       if (rest.from >= rest.to) break
@@ -196,7 +216,12 @@ export class Replay implements TaskSource {
     // If more revisions were published during the disk read, these watchers need another batch to
     // catch up.
     const isAll = revision === this.#hub.published
-    batch.deliver(revision, isAll && !this.#hub.isWithinRevision)
+    const isSynced = (): boolean => revision === this.#hub.published && !this.#hub.isWithinRevision
+    for (const _ of batch.deliver(revision, isSynced)) {
+      yield
+      // After a restore, the remaining watchers must read from the new store.
+      if (this.#hub.mvcc !== mvcc) return changesPerTurn
+    }
     // Compute the batch's cost. A full batch uses the entire budget for this event-loop iteration.
     // The cost of a partial batch is based on its number of changes, bytes or watchers, whichever
     // gives the highest cost.
@@ -211,8 +236,8 @@ export class Replay implements TaskSource {
   #planRest(leader: Watch, span: Span): HistoryWindow {
     const { mvcc } = this.#hub
     const { bounds } = leader.group
+    if (this.#scanners.has(leader)) return planAll(mvcc, span)
     if (bounds.single) return planKey(mvcc, bounds.from, span)
-    const own = this.#scanners.has(leader) ? null : planInterval(mvcc, bounds, span).window
-    return own ?? planAll(mvcc, span)
+    return planInterval(mvcc, bounds, span).window ?? planAll(mvcc, span)
   }
 }

@@ -1,24 +1,15 @@
-import { type Bounds, toBounds } from '../engine/key.ts'
+import { toBounds } from '../engine/key.ts'
+import type { Collector } from './matching.ts'
 import { IntervalIndex } from './interval-index.ts'
-import type { WatchEvent, WatchRequest } from './watch.ts'
+import type { WatchRequest } from './watch.ts'
 
 /**
  * The watchers with the same keys and options. Their events are collected once, so the cost of a
  * large revision does not grow with their number.
  */
-export interface WatchGroup<Member> extends Pick<WatchRequest, 'prevKv' | 'noPut' | 'noDelete'> {
+export interface WatchGroup<Member> extends Collector {
   readonly name: string
-  readonly bounds: Bounds
   readonly members: Set<Member>
-  /**
-   * The live events of the revision that is being collected. Single-event arrays are shared between
-   * groups and must not be modified.
-   */
-  collected: WatchEvent[] | null
-}
-
-export function excludes({ noPut, noDelete }: WatchGroup<unknown>, isDelete: boolean): boolean {
-  return isDelete ? noDelete : noPut
 }
 
 /** All watchers of a state machine, in groups that are indexed by their keys. */
@@ -38,7 +29,7 @@ export class WatchGroups<Member> {
     const name = [flags, bounds.from.length, bounds.from, bounds.single ? '' : bounds.to].join()
     let group = this.#byName.get(name)
     if (group === undefined) {
-      group = { name, bounds, prevKv, noPut, noDelete, members: new Set(), collected: null }
+      group = { name, bounds, prevKv, noPut, noDelete, next: 0, members: new Set(), chunks: null }
       this.#byName.set(name, group)
       this.byKey.add(bounds, group)
       if (prevKv) this.withPrevKv.add(bounds, group)

@@ -3,17 +3,18 @@ import { FETCH_BYTES } from '../engine/log/record-list.ts'
 import type { MvccStore } from '../engine/mvcc/mvcc-store.ts'
 import type { Sequence } from '../engine/ref.ts'
 import { BATCH_SIZE } from '../tasks/batch-size.ts'
-import { finish, type IoTask, type Task } from '../tasks/task.ts'
+import type { IoTask, Task } from '../tasks/task.ts'
+import { costOfDelivery, DELIVERY_WORK_PER_TURN, toBatch } from './batches.ts'
 import { BookmarkRequests } from './bookmark-requests.ts'
-import { toEvent, fetchChanges, type FetchedChange, planAll } from './history.ts'
+import { fetchChanges, type FetchedChange, planAll } from './history.ts'
+import { collectOne, Matching } from './matching.ts'
 import { type Published, Replay, type ReplayLimits } from './replay.ts'
 import { RoundRobin } from './round-robin.ts'
 import { TaskRunner, type TaskSource } from './task-runner.ts'
-import { excludes, type WatchGroup, WatchGroups } from './watch-groups.ts'
+import { type WatchGroup, WatchGroups } from './watch-groups.ts'
 import type {
   WatchBatch,
   WatchCounts,
-  WatchEvent,
   WatchRequest,
   WatchStream,
   WatchStreamOptions,
@@ -26,7 +27,8 @@ import { type Hub, Stream, type Watch } from './watcher.ts'
  * Watchers that are up to date normally receive a revision's events while its command is being
  * applied. After a snapshot restore or a slow disk read, delivery continues in the background
  * instead. A revision can contain a million changes, so its events are collected in batches and
- * then delivered together.
+ * then delivered together. If that is too much work for one event-loop iteration, the remaining
+ * watchers receive them in the background, before the next revision is collected.
  *
  * Watchers that need older revisions (`isBehind`) are served from history by {@link Replay}.
  *
@@ -39,7 +41,7 @@ import { type Hub, Stream, type Watch } from './watcher.ts'
  *    being collected, it reads that revision from history.
  */
 export class WatchHub implements Hub, Published, TaskSource {
-  /** How many batches were delivered to up-to-date watchers. */
+  /** The work done for up-to-date watchers. A unit is about one delivery of a small batch. */
   deliveries: number = 0
   readonly #pace: ReplayLimits
   readonly #groups = new WatchGroups<Watch>()
@@ -54,7 +56,7 @@ export class WatchHub implements Hub, Published, TaskSource {
    */
   #schedule: WatchStreamOptions['schedule'] = () => {}
   #mvcc: MvccStore
-  /** The last revision delivered to up-to-date watchers. */
+  /** The last revision delivered to up-to-date watchers, apart from those in `#pending`. */
   #published: number
   /**
    * The revision whose events are being collected, or `#published` if no revision is in progress.
@@ -69,11 +71,13 @@ export class WatchHub implements Hub, Published, TaskSource {
   #compacted: number
   /** Groups with pending events in the current revision. */
   readonly #matched: WatchGroup<Watch>[] = []
+  /** The streams that have yet to receive the events of `#pendingRevision`, in reverse order. */
+  #pending: Stream[] = []
+  #pendingRevision = 0
   /** A generation counter, incremented to invalidate in-flight disk reads. */
   #epoch = 0
-  /** True if event delivery is lagging because of a slow disk read. */
+  /** True if event delivery is lagging because of a slow disk read or its amount of work. */
   #isDelayed = false
-  #isPublishing = false
 
   constructor(mvcc: MvccStore, pace: ReplayLimits) {
     this.#mvcc = mvcc
@@ -104,7 +108,7 @@ export class WatchHub implements Hub, Published, TaskSource {
   }
 
   get hasWork(): boolean {
-    return this.#published < this.#mvcc.revision
+    return this.#published < this.#mvcc.revision || this.#pending.length > 0
   }
 
   openStream(options: WatchStreamOptions): WatchStream {
@@ -121,7 +125,8 @@ export class WatchHub implements Hub, Published, TaskSource {
   }
 
   get bookmark(): number | null {
-    const isCurrent = this.#published === this.#mvcc.revision && !this.#isPublishing
+    // A progress notification must not overtake undelivered events.
+    const isCurrent = this.#published === this.#mvcc.revision && this.#pending.length === 0
     return isCurrent ? this.#published : null
   }
 
@@ -130,27 +135,35 @@ export class WatchHub implements Hub, Published, TaskSource {
       this.#bookmarkRequests.add(stream, this.#mvcc.revision, listener)
   }
 
-  /** Delivers the last command's events to watchers. Called after each command. */
+  /**
+   * Delivers the last command's events to watchers. Called after each command. If this requires a
+   * slow disk read or too much work, delivery continues in the background.
+   */
   publish(): void {
     if (!this.hasWork) return
-    if (this.#groups.size === 0) this.#skip()
-    else finish(this.publishInBatches())
+    if (this.#groups.size === 0) return this.#skip()
+    const runner = this.#publishing
+    // Each command also reduces a delay, or a steady write load could outpace the background work.
+    if (this.#isDelayed || this.#mvcc.revision === this.#published + 1) {
+      const limit = this.deliveries + DELIVERY_WORK_PER_TURN
+      while (runner.isRunnable && this.deliveries < limit) runner.step()
+      this.#isDelayed = this.hasWork
+    }
+    runner.wake()
   }
 
-  /**
-   * Delivers the events of the last command to watchers. If this requires a slow disk read,
-   * delivery continues in the background.
-   */
+  /** Like `publish`, for a large command that is not visible to readers until this task returns. */
   *publishInBatches(): Task<void> {
     if (this.#groups.size === 0) return
     const runner = this.#publishing
-    if (this.#mvcc.revision === this.#published + 1) {
-      // Pause background delivery while this loop runs. Otherwise, watchers could receive events
-      // before the write is visible to readers.
+    const { revision } = this.#mvcc
+    if (revision === this.#published + 1) {
+      // Pause background delivery while this loop runs, and do not yield after the first delivery.
+      // Otherwise, watchers could receive events before the write is visible to readers.
       runner.isSuspended = true
-      while (runner.isRunnable) {
+      while (runner.isRunnable && this.#published < revision) {
         runner.step()
-        if (runner.isRunnable && this.hasWork) yield
+        if (runner.isRunnable && this.#published < revision) yield
       }
       runner.isSuspended = false
       this.#isDelayed = this.hasWork
@@ -159,11 +172,12 @@ export class WatchHub implements Hub, Published, TaskSource {
   }
 
   /**
-   * Delivers any events up to `revision` that were delayed by slow disk reads. Called before a
-   * compaction, which would otherwise discard them.
+   * Delivers any delayed events up to `revision`. Called before a compaction, which would otherwise
+   * discard them.
    */
   *publishDelayed(revision: number): IoTask<void> {
-    while (this.#isDelayed && this.#published < revision) {
+    const isPending = (): boolean => this.#pending.length > 0 && this.#pendingRevision <= revision
+    while (this.#isDelayed && (this.#published < revision || isPending())) {
       yield* this.start()
       yield
     }
@@ -176,6 +190,7 @@ export class WatchHub implements Hub, Published, TaskSource {
   replaceStore(mvcc: MvccStore): void {
     const published = this.#published
     this.#discardCollected()
+    this.#leavePendingToReplay()
     this.#isDelayed = false
     this.#mvcc = mvcc
     if (this.#groups.size === 0) return this.#skip()
@@ -240,7 +255,7 @@ export class WatchHub implements Hub, Published, TaskSource {
 
   #discardCollected(): void {
     this.#epoch += 1
-    for (const group of this.#matched) group.collected = null
+    for (const group of this.#matched) group.chunks = null
     this.#matched.length = 0
   }
 
@@ -262,6 +277,7 @@ export class WatchHub implements Hub, Published, TaskSource {
    * as all of its events are collected.
    */
   *start(): IoTask<void> {
+    if (this.#pending.length > 0) return this.#deliverPending()
     const mvcc = this.#mvcc
     const { compactRevision, revision } = mvcc
     if (this.#published + 1 < compactRevision) return this.#leaveToReplay()
@@ -273,7 +289,10 @@ export class WatchHub implements Hub, Published, TaskSource {
     const epoch = this.#epoch
     let from = this.#position
     const isValid = (): boolean =>
-      this.#epoch === epoch && this.#position === from && mvcc.compactRevision === compactRevision
+      this.#epoch === epoch &&
+      this.#position === from &&
+      mvcc.compactRevision === compactRevision &&
+      this.#pending.length === 0
     const maxChanges = Math.min(BATCH_SIZE, this.#pace.changesPerTurn)
     const window = planAll(mvcc, { from, to: mvcc.end, maxChanges, maxBytes: FETCH_BYTES })
     let changes: FetchedChange[]
@@ -289,19 +308,34 @@ export class WatchHub implements Hub, Published, TaskSource {
       if (isValid()) this.#leaveToReplay()
       return
     }
-    let cost = 0
-    for (const change of changes) {
-      if (cost >= maxChanges) {
+    let limit = this.deliveries + maxChanges
+    for (let at = 0; at < changes.length;) {
+      if (this.deliveries >= limit) {
         yield
-        cost = 0
+        limit = this.deliveries + maxChanges
       }
+      const first = at
+      const change = changes[at] as FetchedChange
+      const { main } = change
       // A change from a new revision means that the previous revision is complete.
-      const { deliveries } = this
-      if (isValid() && change.main !== this.#collecting) this.#deliver(this.#collecting)
+      if (isValid() && main !== this.#collecting) this.#deliver(this.#collecting)
       if (!isValid()) return
-      this.#collecting = change.main
-      this.#position = from = change.sequence + 1
-      cost += Math.max(this.#collect(change), 1) + this.deliveries - deliveries
+      while (changes[at]?.main === main) at += 1
+      this.#collecting = main
+      let matches: number
+      if (at - first === 1) matches = collectOne(this.#groups.byKey, change, this.#matched)
+      else {
+        const matching = new Matching(this.#groups.byKey, changes.slice(first, at))
+        while (!matching.step()) {
+          this.deliveries += DELIVERY_WORK_PER_TURN
+          yield
+          if (!isValid()) return
+        }
+        matching.commit(this.#matched)
+        matches = matching.members.length
+      }
+      this.#position = from = (changes[at - 1] as FetchedChange).sequence + 1
+      this.deliveries += Math.max(matches, at - first)
     }
     if (!window.isTruncated) this.#deliver(revision)
     else if (from >= mvcc.endOfRevision(this.#collecting)) this.#deliver(this.#collecting)
@@ -325,80 +359,68 @@ export class WatchHub implements Hub, Published, TaskSource {
     this.#replaying.wake()
   }
 
-  /** Queues a change's event for all matching groups and returns how many matched. */
-  #collect(change: FetchedChange): number {
-    let count = 0
-    const { key, isDelete } = change
-    // Events are created lazily and shared between groups.
-    let bare: WatchEvent[] | null = null
-    let full: WatchEvent[] | null = null
-    this.#groups.byKey.forEach(key, (group) => {
-      if (excludes(group, isDelete)) return
-      count += 1
-      const events = group.prevKv
-        ? (full ??= [toEvent(change, true)])
-        : (bare ??= [toEvent(change, false)])
-      if (group.collected === null) this.#matched.push(group)
-      collect(group, events)
-    })
-    return count
-  }
-
   /** Passes each group's collected events to its up-to-date watchers, and returns their streams. */
-  #assign(revision: number): Stream[] {
+  #assign(collected: number, revision: number): Stream[] {
     const streams: Stream[] = []
+    let batch: WatchBatch | null = null
     for (const group of this.#matched) {
+      batch = toBatch(revision, group.chunks ?? [], batch)
+      group.chunks = null
+      this.deliveries += group.members.size
       for (const watch of group.members) {
-        if (watch.isBehind || revision < watch.next) continue
+        if (watch.isBehind || collected < watch.next) continue
         if (watch.stream.firstMatch === null) streams.push(watch.stream)
         watch.stream.match(watch)
-        watch.collected = group.collected
-        this.deliveries += 1
+        watch.collected = batch
       }
-      group.collected = null
     }
     this.#matched.length = 0
     return streams
   }
 
-  /**
-   * Delivers a revision's events grouped by stream, so that each stream's messages can be batched.
-   */
+  /** Publishes the collected events, which complete all revisions up to `revision`. */
   #deliver(revision: number): void {
     assert(revision >= this.#published, 'revisions are published in order')
-    const collected = this.#collecting
+    this.#pendingRevision = this.#collecting
     this.#published = revision
     this.#collecting = revision
-    // Suppress progress notifications during delivery, so that they cannot overtake undelivered
-    // events.
-    this.#isPublishing = true
-    let batch: WatchBatch = { revision, events: [] }
-    for (const stream of this.#assign(collected)) {
-      let next = stream.takeMatches()
-      while (next !== null) {
-        const watch = next
-        next = watch.takeNextMatch()
-        const events = watch.collected ?? []
-        watch.collected = null
-        if (watch.isEnded || watch.isBehind) continue
-        if (batch.events !== events) batch = { revision, events }
-        // Do not buffer events for a slow client. It will replay this revision from history.
-        if (stream.isPaused) watch.fallBehind(collected)
-        else watch.deliver(batch)
-      }
-    }
-    this.#isPublishing = false
-    this.#bookmarkRequests.answer(revision, this.#mvcc.revision)
+    this.#pending = this.#assign(this.#pendingRevision, revision).toReversed()
+    this.#deliverPending()
   }
-}
 
-/**
- * Adds an event to a group's pending events. An array with a single event is shared between
- * groups, so it is copied rather than modified.
- */
-function collect(group: WatchGroup<Watch>, events: WatchEvent[]): void {
-  const { collected } = group
-  if (collected === null) group.collected = events
-  else if (collected.length === 1) group.collected = [...collected, ...events]
-  else collected.push(...events)
+  /** Delivers events grouped by stream, so that each stream's messages can be batched. */
+  #deliverPending(): void {
+    let previous: WatchBatch | null = null
+    let cost = 0
+    for (let watch = this.#nextPending(); watch !== null; watch = this.#nextPending()) {
+      const batch = watch.collected as WatchBatch
+      watch.collected = null
+      if (watch.isEnded) continue
+      // Do not buffer events for a slow client. It will replay this revision from history.
+      if (watch.stream.isPaused) watch.fallBehind(this.#pendingRevision)
+      else watch.deliver(batch)
+      const work = costOfDelivery(batch, previous)
+      previous = batch
+      // The first unit was counted when the batch was assigned.
+      this.deliveries += work - 1
+      if ((cost += work) >= DELIVERY_WORK_PER_TURN) return
+    }
+    this.#bookmarkRequests.answer(this.#published, this.#mvcc.revision)
+  }
+
+  #leavePendingToReplay(): void {
+    for (let watch = this.#nextPending(); watch !== null; watch = this.#nextPending()) {
+      watch.collected = null
+      if (!watch.isEnded) watch.fallBehind(this.#pendingRevision)
+    }
+  }
+
+  /** A stream stays in `#pending` while its last watcher is called, which may request progress. */
+  #nextPending(): Watch | null {
+    for (; this.#pending.length > 0; this.#pending.pop()) {
+      const watch = (this.#pending.at(-1) as Stream).takeMatch()
+      if (watch !== null) return watch
+    }
+    return null
+  }
 }

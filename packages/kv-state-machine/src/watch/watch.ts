@@ -5,8 +5,9 @@
  * revision are delivered together.
  *
  * A watcher that is up to date receives events when the command is applied, or slightly later if
- * `prevKv` needs a slow disk read. A watcher that starts at a past revision or was paused reads the
- * missed events from history. Events are therefore never buffered for slow watchers.
+ * `prevKv` needs a slow disk read or there are too many deliveries for one event-loop iteration. A
+ * watcher that starts at a past revision or was paused reads the missed events from history. Events
+ * are therefore never buffered for slow watchers.
  */
 import type { Init } from '../commands/inits.ts'
 import type { KeyInterval, KeyValue } from '../commands/types.ts'
@@ -39,6 +40,13 @@ export interface WatchBatch {
   readonly revision: number
   /** The events in revision and sub-revision order. Never empty. */
   readonly events: readonly WatchEvent[]
+  /**
+   * If present, `events` is the concatenation of these arrays, and is created when it is first read.
+   * Watchers of overlapping ranges share most of the arrays.
+   *
+   * @internal
+   */
+  readonly chunks?: readonly (readonly WatchEvent[])[]
 }
 
 /**

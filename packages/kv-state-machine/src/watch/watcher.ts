@@ -88,10 +88,12 @@ export class Stream implements WatchStream {
     this.#lastMatch = watch
   }
 
-  takeMatches(): Watch | null {
+  takeMatch(): Watch | null {
     const first = this.firstMatch
-    this.firstMatch = null
-    this.#lastMatch = null
+    if (first === null) return null
+    this.firstMatch = first.nextMatch
+    first.nextMatch = null
+    if (this.firstMatch === null) this.#lastMatch = null
     return first
   }
 
@@ -143,7 +145,7 @@ export class Watch implements Watcher {
   isBehind: boolean = false
   isEnded: boolean = false
   /** The events of the revision that is being delivered, shared with other watchers. */
-  collected: readonly WatchEvent[] | null = null
+  collected: WatchBatch | null = null
   /** Next entry in the stream's list of watchers with pending events. */
   nextMatch: Watch | null = null
   /** Revision of the last delivered batch. */
@@ -173,7 +175,7 @@ export class Watch implements Watcher {
 
   /** Delivers a batch to the sink. Used for both live and replayed events. */
   deliver(batch: WatchBatch): void {
-    const first = batch.events[0] as WatchEvent
+    const first = (batch.chunks?.[0] ?? batch.events)[0] as WatchEvent
     assert(first.kv.modRevision > this.#received, 'a watcher receives each revision once, in order')
     this.#received = batch.revision
     try {
@@ -188,12 +190,6 @@ export class Watch implements Watcher {
     if (this.isEnded || this.sink.failed === undefined) warnOfFailure('events')(error)
     else this.fail(error)
     this.cancel()
-  }
-
-  takeNextMatch(): Watch | null {
-    const next = this.nextMatch
-    this.nextMatch = null
-    return next
   }
 
   /**
