@@ -13,10 +13,20 @@ const PART_BYTES = 32 * 1024
 /** An upper bound for the encoded size of an event without its keys and values. */
 const OVERHEAD_BYTES = 140
 
-export function isLong({ events }: WatchBatch): boolean {
+/** Avoids reading `events`, which would give each watched range its own copy of the shared arrays. */
+export function countEvents(batch: WatchBatch): number {
+  return batch.chunks?.reduce((sum, { length }) => sum + length, 0) ?? batch.events.length
+}
+
+/** `isEncoded` reports whether these events already have one buffer. */
+export function isLong(
+  batch: WatchBatch,
+  isEncoded: (events: WatchBatch['events']) => boolean,
+): boolean {
+  if (countEvents(batch) > FEW_EVENTS) return true
+  const { events } = batch
   // A single event cannot be split.
-  if (events.length === 1) return false
-  if (events.length > FEW_EVENTS) return true
+  if (events.length === 1 || isEncoded(events)) return false
   let bytes = 0
   for (const event of events) bytes += estimateBytes(event)
   return bytes > FEW_BYTES
@@ -24,10 +34,17 @@ export function isLong({ events }: WatchBatch): boolean {
 
 /** Splits a batch into chunks of at most `maxBytes`, unless a single event is larger. */
 export function* splitBatch(
-  { events }: WatchBatch,
+  batch: WatchBatch,
   maxBytes: number = Infinity,
 ): Generator<readonly WatchEvent[]> {
-  const partBytes = Math.min(PART_BYTES, maxBytes)
+  for (const events of batch.chunks ?? [batch.events])
+    yield* split(events, Math.min(PART_BYTES, maxBytes))
+}
+
+function* split(
+  events: readonly WatchEvent[],
+  partBytes: number,
+): Generator<readonly WatchEvent[]> {
   let from = 0
   let bytes = 0
   for (const [at, event] of events.entries()) {

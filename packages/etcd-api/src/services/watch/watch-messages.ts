@@ -60,7 +60,7 @@ export class WatchMessages {
 
   /** Whether a batch must be encoded with {@link long}. */
   isLong(batch: WatchBatch): boolean {
-    return !this.#joined.has(batch.events) && isLong(batch)
+    return isLong(batch, (events) => this.#joined.has(events))
   }
 
   /** Splits the `message` of a batch into fragments below the request size limit. */

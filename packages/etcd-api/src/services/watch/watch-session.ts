@@ -21,7 +21,7 @@ import type { EventCounts } from '../metrics/watch-metrics.ts'
 import type { Encoded } from '../../protocol/encoded.ts'
 import * as errors from '../../protocol/errors.ts'
 import type { EtcdError } from '../../protocol/errors.ts'
-import { splitBatch } from './long-batch.ts'
+import { countEvents, splitBatch } from './long-batch.ts'
 import type { WatchMessages } from './watch-messages.ts'
 import type { WatchQueue } from './watch-queue.ts'
 
@@ -265,7 +265,7 @@ class Subscription implements WatchSink {
     if (!this.permission.holds) return this.#session.interrupt()
     this.#isIdle = false
     const { messages, counts, queue } = this.#session.outlet
-    if (messages.isLong(batch)) return queue.sendLong(this.#long(batch), batch.events.length)
+    if (messages.isLong(batch)) return queue.sendLong(this.#long(batch), countEvents(batch))
     if (this.#prevKv) counts.previous += replacements(batch.events)
     const { length } = batch.events
     const message = messages.events(this.#encodedId, batch)

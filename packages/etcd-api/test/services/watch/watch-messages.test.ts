@@ -100,7 +100,7 @@ test('writes a large transaction as one shared buffer, also if fragments are all
   )
   expect(counts).toEqual(Array(8).fill(500))
   const buffers = written.flatMap((each) => [each].flat().filter(({ length }) => length > 500))
-  expect([buffers.length, new Set(buffers).size]).toEqual([8, 2])
+  expect([buffers.length, new Set(buffers).size]).toEqual([8, 1])
 })
 
 test('does not leak encoded events from short-lived watchers', LONG, async () => {
@@ -128,4 +128,29 @@ test('does not leak encoded events from short-lived watchers', LONG, async () =>
   await setImmediate()
   collectGarbage()
   expect(events.filter((event) => event.deref() !== undefined).length).toBeLessThan(5)
+})
+
+test('watchers of nested ranges share most encoded events of a large revision', async () => {
+  await using harness = await startHarness()
+  const { node, stateMachine } = harness
+  const ids = { cluster: { id: 1n }, member: { id: 1n } }
+  await using services = createEtcdServices({ node, stateMachine, ...ids })
+  const watch = services.rpcs.get('/etcdserverpb.Watch/Watch')
+  if (watch?.kind !== 'duplex') throw new Error('there is no Watch')
+  const keys = Array.from({ length: 5_000 }, (_, at) => text(`k${10_000 + at}`))
+  const written: Uint8Array[][] = []
+  for (const key of keys.slice(0, 10)) {
+    const call = new FakeCall<object, object>()
+    watch.call(call)
+    call.ask(requests.decode(requests.encode({ create_request: { key, range_end: text('l') } })))
+    call.write = (message) => written.push(message as Uint8Array[]) > 0
+  }
+  const success = keys.map((key) => ({ type: 'put' as const, request: { key, value: key } }))
+  const data = encodeCommand({ type: 'txn', request: { compare: [], success, failure: [] } })
+  stateMachine.apply([{ index: 1, term: 1, data }])
+  await until('all watchers have their events', () => written.length === 10)
+  const counts = written.map((each) => responses.decode(joined(each)).events.length)
+  expect(counts.toSorted((a, b) => b - a)).toEqual(keys.slice(0, 10).map((_, at) => 5_000 - at))
+  const distinct = joined([...new Set(written.flat())])
+  expect(distinct.length).toBeLessThan(4 * joined(written[0]!).length)
 })
