@@ -1,8 +1,8 @@
 import type { NodeId } from '../types.ts'
 import { isRecentlyActive } from './check-quorum.ts'
-import { CLUSTER_ID_INDEX } from './cluster-id.ts'
 import { sendCommit } from './commit.ts'
 import { send } from './effects.ts'
+import { foundingIndex, isFounding } from './founding.ts'
 import { disableLease } from './lease.ts'
 import { isResponsive, type Progress } from './progress.ts'
 import { progressOf, membership, type RaftState } from './state.ts'
@@ -50,8 +50,7 @@ export function continueTransfer(raft: RaftState): void {
   // until the last entry is committed, which proves that (see stalled-leader.ts).
   if (transfer.isForced && raft.commitIndex < raft.log.lastIndex) return
   // A target that is still founding would get no votes (see founding.ts).
-  if (target.sentCommit < CLUSTER_ID_INDEX && raft.commitIndex >= CLUSTER_ID_INDEX)
-    sendCommit(raft, target)
+  if (target.sentCommit < foundingIndex(raft) && !isFounding(raft)) sendCommit(raft, target)
   disableLease(raft)
   raft.transfer = { ...transfer, timeoutNowSent: true }
   send(raft, { type: 'timeout-now', from: raft.id, to: transfer.to, term: raft.term })
