@@ -108,7 +108,7 @@ test.each([
         })
       }
       await using d = await start('d', -60_000)
-      await using _e = await start('e', 0)
+      await using _ = await start('e', 0)
       await using f = await start('f', 60_000)
       expect((await d.get('key'))?.text).toBe('kept')
       const { revision } = await f.put('key', 'new')

@@ -101,14 +101,20 @@ test('an explicit amount is not raised further at the start', async () => {
   expect(await kv.put('key', 'new')).toEqual({ revision: 103 })
 })
 
-test.skip('a watch and a mirror that start before the raise receive the first write', async () => {
+test('a watch and a mirror that start before the raise receive the first write', async () => {
   const kv = await startAll(restoreKvStore, 60_000)
   const next = kv.watch('key')[Symbol.asyncIterator]().next()
   await using mirror = await kv.mirror({ prefix: 'k' })
   const { revision } = await kv.put('key', 'new')
   expect((await next).value).toMatchObject({ revision })
   await mirror.reached(revision)
-  expect(mirror.get('key')?.text).toBe('new')
+  expect(mirror.pairs.get('key')?.text).toBe('new')
+})
+
+test('a watch from a revision that the raise skips is cancelled', async () => {
+  const kv = await startAll(restoreKvStore, 60_000)
+  const next = kv.watch('key', { startRevision: NEW_YEAR + 2 }).next()
+  await expect(next).rejects.toMatchObject({ code: 'COMPACTED' })
 })
 
 test('a write that waits for the raise can time out or be aborted, and then has no effect', async () => {

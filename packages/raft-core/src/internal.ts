@@ -81,6 +81,7 @@ export {
 // Options, callbacks and warnings
 export { catchRejection, guardCallback, warnOfFailure, warnThrough } from './warnings/callbacks.ts'
 export { copyOptions } from './arguments/copy-options.ts'
+export { isBytes } from './arguments/type-of.ts'
 export { guardLog } from './logging/guard-log.ts'
 export {
   describeUnknownOption,

@@ -2,6 +2,7 @@
  * Finds a lower bound of a write's size without encoding or copying its arguments. They are not
  * validated yet, so a malformed argument counts as empty.
  */
+import { isBytes } from '@coracle/raft-core/internal'
 import { compareBytes } from '../bytes/compare.ts'
 
 export interface WriteSize {
@@ -47,11 +48,6 @@ export function sizeOfTxn(
 /** Each UTF-16 code unit takes at least one byte in UTF-8. */
 function lengthOf(data: unknown): number {
   return typeof data === 'string' || isBytes(data) ? data.length : 0
-}
-
-/** Unlike `instanceof`, this also recognizes the arrays of another realm. */
-function isBytes(data: unknown): data is Uint8Array {
-  return ArrayBuffer.isView(data) && Reflect.get(data, Symbol.toStringTag) === 'Uint8Array'
 }
 
 function lengthOfKeys(keys: unknown): number {

@@ -43,6 +43,7 @@ import { type Hub, Stream, type Watch } from './watcher.ts'
 export class WatchHub implements Hub, Published, TaskSource {
   /** The work done for up-to-date watchers. A unit is about one delivery of a small batch. */
   deliveries: number = 0
+  behindCount: number = 0
   readonly #pace: ReplayLimits
   readonly #groups = new WatchGroups<Watch>()
   readonly #streams = new RoundRobin<Stream>()
@@ -119,9 +120,7 @@ export class WatchHub implements Hub, Published, TaskSource {
   }
 
   counts(): WatchCounts {
-    let behind = 0
-    for (const stream of this.#streams) behind += stream.behind.size
-    return { streams: this.#streams.size, watchers: this.#groups.size, behind }
+    return { streams: this.#streams.size, watchers: this.#groups.size, behind: this.behindCount }
   }
 
   get bookmark(): number | null {
@@ -181,6 +180,17 @@ export class WatchHub implements Hub, Published, TaskSource {
       yield* this.start()
       yield
     }
+  }
+
+  /**
+   * Called when the store has skipped the revisions after `from`. That compacts its history, but the watchers
+   * that were waiting for the next revision have missed nothing. Any other watcher is cancelled.
+   */
+  skipRevisions(from: number): void {
+    if (this.#published !== from) return
+    for (const stream of this.#streams)
+      for (const watch of stream.watches)
+        if (!watch.isBehind && watch.next <= from + 1) watch.next = this.#mvcc.revision + 1
   }
 
   /**

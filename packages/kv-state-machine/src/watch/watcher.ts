@@ -15,6 +15,8 @@ import type {
 
 /** The parts of `WatchHub` that streams and watchers use. */
 export interface Hub {
+  /** The number of watchers that are catching up from history. */
+  behindCount: number
   /**
    * The store's current revision, or null if some of the events up to that revision are still
    * undelivered.
@@ -207,6 +209,7 @@ export class Watch implements Watcher {
   /** Switches the watcher from live events to history replay, starting at revision `next`. */
   fallBehind(next: number): void {
     this.next = next
+    if (!this.isBehind) this.stream.hub.behindCount += 1
     this.isBehind = true
     this.stream.behind.add(this)
     this.stream.hub.refresh(this.stream)
@@ -214,6 +217,7 @@ export class Watch implements Watcher {
 
   /** Marks the watcher as synced, so that it receives live events. */
   catchUp(): void {
+    if (this.isBehind) this.stream.hub.behindCount -= 1
     this.isBehind = false
     this.stream.behind.delete(this)
     this.stream.hub.refresh(this.stream)
