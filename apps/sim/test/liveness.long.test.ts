@@ -42,6 +42,11 @@ test.each(['node', 'group', 'store'] as const)(
     }),
 )
 
+test.each(['node', 'group', 'store'] as const)(
+  'writes resume at once if the leader fails while a follower replays its log (API: %s)',
+  (product) => expectLive({ scenario: 'failover during a replay', product, backlogBytes: 200_000 }),
+)
+
 test.each<Partial<Workload>>([
   { shape: 'steady', hasSlowCalls: true },
   { shape: 'closed loop', hasSlowCalls: true },

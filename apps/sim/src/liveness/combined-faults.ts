@@ -8,7 +8,7 @@
 import type { Random } from '@coracle/simulator/internal'
 import { succeeds } from '../harness/requests.ts'
 import type { Deployment } from './deployment.ts'
-import { describeMember, findException, type Member } from './exceptions.ts'
+import { describeMember, findException, type Member, slowLeaderTimeouts } from './exceptions.ts'
 import { FAULTS, type LastingFault } from './faults.ts'
 import type { Host } from './host.ts'
 import { ELECTION_MS, type FaultName, LOADS, type Plan, type Step } from './plan.ts'
@@ -57,6 +57,8 @@ export class CombinedFaults {
   /** The leases of the members that have had to serve throughout. */
   readonly #leases = new Map<Host, AbortSignal>()
   #commitIndexAtFault = 0
+  /** For how many election timeouts a member with a slow state machine has led. */
+  #slowLeaderChecks = 0
 
   constructor(deployment: Deployment) {
     this.#deployment = deployment
@@ -115,7 +117,7 @@ export class CombinedFaults {
     for (let passed = 0; passed < timeouts; passed++) {
       await world.sleepTimeouts(1)
       const { now } = world.clock
-      const required = this.#requiredToServe()
+      const required = this.#maySlowLeaderStay() ? [] : this.#requiredToServe()
       for (const host of hosts) {
         if (!required.includes(host)) excusedAtMs.set(host, now)
         if (!required.includes(host) || isAnyEnough) this.#leases.delete(host)
@@ -129,6 +131,18 @@ export class CombinedFaults {
       if (required.length > 0 && pauseMs > RESUME_TIMEOUTS * ELECTION_MS)
         world.violated('writes resume', `no write for ${Math.round(pauseMs)} ms`)
     }
+  }
+
+  #maySlowLeaderStay(): boolean {
+    const { world, hosts } = this.#deployment
+    const slow = hosts.find(
+      (host) =>
+        this.#faults.get(host) === 'slow state machine' && host.node?.status().role === 'leader',
+    )
+    this.#slowLeaderChecks = slow === undefined ? 0 : this.#slowLeaderChecks + 1
+    const mayStay = slow !== undefined && this.#slowLeaderChecks <= slowLeaderTimeouts(hosts)
+    if (mayStay) world.coverage.add('exception: slow leader after earlier transfers')
+    return mayStay
   }
 
   /** The members that work at full speed, and reach a majority that can store entries. */

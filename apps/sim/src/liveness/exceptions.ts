@@ -39,6 +39,15 @@ const EXCEPTIONS: Readonly<Record<string, Exception>> = {
     ),
 }
 
+/**
+ * Returns how much longer a leader with a slow state machine may stay in office, in election timeouts. Each recent
+ * transfer doubles its wait of five timeouts, up to forty, so that equally slow members do not take turns.
+ */
+export function slowLeaderTimeouts(hosts: readonly Host[]): number {
+  const transfers = hosts.reduce((sum, { handovers }) => sum + handovers, 0)
+  return 5 * (Math.min(2 ** transfers, 8) - 1)
+}
+
 export function findException(
   member: Member,
   all: readonly Member[],

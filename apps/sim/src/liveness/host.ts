@@ -30,6 +30,8 @@ export class Host extends SimulatedHost<Service, World> {
   isRemoved = false
   /** Number of incoming snapshot transfers started. */
   transfers = 0
+  /** Number of leadership transfers that this host has started. */
+  handovers = 0
   /** If set, outgoing snapshot connections are reset after this delay. */
   resetsTransfersAfterMs: number | null = null
   /** Hook that runs before each incoming snapshot chunk. If it throws, the transfer fails. */
@@ -152,6 +154,7 @@ export class Host extends SimulatedHost<Service, World> {
   }
 
   #record(event: RaftEvent): void {
+    if (event.type === 'message-sent' && event.message === 'timeout-now') this.handovers += 1
     if (event.type.startsWith('message-') || event.type.startsWith('entries-')) return
     this.world.record(`event: ${event.type}`, describeEvent({ ...event, node: this.address }))
   }

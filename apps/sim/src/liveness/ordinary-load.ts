@@ -16,7 +16,7 @@ const MAX_PER_SECOND = 100
 const MAX_BURST = 1_500
 const COMMAND_BYTES = 1_000
 const REPLAY_MS = 20 * ELECTION_MS
-const FAILOVER_MS = 10 * ELECTION_MS
+const FAILOVER_MS = 5 * ELECTION_MS
 
 export interface Workload {
   readonly shape: 'steady' | 'bursts' | 'closed loop'
@@ -150,12 +150,11 @@ export class OrdinaryLoad {
   }
 
   /**
-   * The member that is replaying its log can win the election, and must then transfer its leadership. That takes
-   * most of the request timeout, so the writes in the meantime may fail.
+   * The outcome of the writes in flight may be unknown. replay-failover.ts checks how soon the writes resume.
    */
   async #replaceLeader(leader: Host): Promise<void> {
     const { world, hosts } = this.#deployment
-    this.#strictFromMs = world.clock.now + FAILOVER_MS
+    this.#strictFromMs = world.clock.now
     leader.crash()
     for (const host of hosts) world.network.reportExit(leader, host)
     await world.clock.sleep(FAILOVER_MS)

@@ -5,13 +5,16 @@ import { Deployment } from './deployment.ts'
 import { SustainedLoad } from './load.ts'
 import { drawWorkload, OrdinaryLoad, planOf, type Workload } from './ordinary-load.ts'
 import { drawPlan, type Plan } from './plan.ts'
+import { drawReplayFailover, runReplayFailover } from './replay-failover.ts'
 import { type Scenario, SCENARIOS } from './scenarios.ts'
 import { World } from './world.ts'
+
+const REPLAY = 'failover during a replay'
 
 /**
  * With odd seeds, runs sustained load over slow or high-latency links while one member has a persistent fault.
  * Reads and writes must keep completing, leadership must stabilise, and logs must stay bounded. For even seeds,
- * see combined-faults.ts. For seeds that end in 9, see ordinary-load.ts.
+ * see combined-faults.ts. For seeds that end in 9, see ordinary-load.ts and replay-failover.ts.
  */
 export function simulateLiveness(options: {
   readonly seed: number
@@ -23,6 +26,15 @@ export function simulateLiveness(options: {
 }): Promise<Report> {
   const { seed, traceLines } = options
   const random = createRandom(`liveness ${seed}`)
+  if (options.plan ? options.plan.scenario === REPLAY : !options.workload && seed % 20 === 19) {
+    const plan = drawPlan(random, {
+      ...drawReplayFailover(random),
+      ...options.plan,
+      scenario: REPLAY,
+    })
+    const world = new World(plan, random, traceLines)
+    return world.run(runReplayFailover(new Deployment(world)), { seed, plan })
+  }
   if (options.workload !== undefined || (options.plan === undefined && seed % 10 === 9)) {
     const workload = { ...drawWorkload(random), ...options.workload }
     const plan = drawPlan(random, { ...planOf(random, workload), scenario: 'ordinary load' })
