@@ -106,7 +106,7 @@ test('a watch and a mirror that start before the raise receive the first write',
   const next = kv.watch('key')[Symbol.asyncIterator]().next()
   await using mirror = await kv.mirror({ prefix: 'k' })
   const { revision } = await kv.put('key', 'new')
-  expect((await next).value).toMatchObject({ revision })
+  expect((await next).value).toMatchObject({ pair: { modRevision: revision } })
   await mirror.reached(revision)
   expect(mirror.pairs.get('key')?.text).toBe('new')
 })
