@@ -46,7 +46,10 @@ const POLL_MS = 20
 export async function guardRevisions(parts: Parts, waiting: Waiting): Promise<GuardedCalls> {
   const { node, stateMachine } = parts
   if (!hasTermJumped(stateMachine, node.status().term))
-    return { propose: node.propose.bind(node), read: node.read.bind(node) }
+    return {
+      propose: (command, options) => node.propose(command, options),
+      read: (options) => node.read(options),
+    }
   const guard = new RevisionGuard(parts)
   await guard.start(waiting)
   return {
