@@ -51,6 +51,16 @@ afterEach(() => {
 })
 
 describe('a batch of commands', () => {
+  test('yields if it decodes many operations that do not run', async () => {
+    const command = inTxn({ failure: list(100, (at) => op.put(`k${at}`)) })
+    expect(
+      await countTurns(
+        kvStateMachine(),
+        list(200, () => command),
+      ),
+    ).toBeGreaterThan(5)
+  })
+
   const deletion: KvCommand = { type: 'delete-range', request: del('cart/', 'cart0') }
 
   test.each([

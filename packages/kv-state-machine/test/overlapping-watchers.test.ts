@@ -212,3 +212,11 @@ test('watches that are not read stop getting their own copies, until they are cl
   await next
   expect(copies).toHaveBeenCalledOnce()
 })
+
+test('a command waits for the deliveries of the previous one, so watchers cannot fall further behind', async () => {
+  const member = new Member()
+  const watchers = member.watchNested(100)
+  const command: KvCommand = { type: 'txn', request: txn({ success: puts(1_000) }) }
+  await member.apply(...times(20, () => command))
+  expect(Math.min(...watchers.map(({ batches }) => batches.length))).toBeGreaterThanOrEqual(19)
+})

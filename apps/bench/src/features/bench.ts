@@ -1,6 +1,7 @@
 /**
- * Runs every feature of a store and its node in three processes, at two sizes, and on an aged store. Reports the CPU time
- * of all members, and the longest turn of the event loop and the largest growth in memory of any member.
+ * Runs every feature of a store and its node in three processes, at two sizes, and on an aged store.
+ * Reports the CPU time of all members, and the longest turn of the event loop and the largest growth in
+ * memory of any member.
  */
 import { mkdtemp, rm } from 'node:fs/promises'
 import { tmpdir } from 'node:os'

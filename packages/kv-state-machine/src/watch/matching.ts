@@ -62,7 +62,7 @@ export class Matching<Member extends Collector> {
   readonly #ranks: number[]
   readonly #bare: WatchEvent[] = []
   readonly #full: WatchEvent[] = []
-  readonly #selections = new Map<number, Chunk>()
+  readonly #selections = new Map<string, Chunk>()
   #examined = 0
 
   constructor(index: IntervalIndex<Member>, all: readonly FetchedChange[]) {
@@ -114,8 +114,7 @@ export class Matching<Member extends Collector> {
       to === null || (changes[order[rank] as number] as FetchedChange).key < to
     const end = search(first + 1, length, isInRange)
     const start = next && search(0, length, (at) => (changes[at] as FetchedChange).main < next)
-    const flags = (prevKv ? 4 : 0) + (noPut ? 2 : 0) + (noDelete ? 1 : 0)
-    const id = ((start * length + first) * length + end - 1) * 8 + flags
+    const id = [start, first, end, prevKv, noPut, noDelete].join()
     const known = this.#selections.get(id)
     if (known !== undefined) return known
     let lowest = length

@@ -157,7 +157,7 @@ export class Replay implements TaskSource {
       ? { window: planKey(mvcc, bounds.from, span), steps: 0 }
       : planInterval(mvcc, bounds, span)
     const cost = Math.floor(steps / STEPS_PER_CHANGE)
-    if (window !== null && !this.#shouldShare(window))
+    if (window !== null && this.#chargeSeparateRead(window))
       return cost + (yield* this.#read(watch, new ReplayBatch([watch]), window))
     // Separate reads are too expensive, so switch the group's watchers to log scanning.
     for (const member of members) if (member.isReading) this.#scanners.add(member)
@@ -166,13 +166,13 @@ export class Replay implements TaskSource {
 
   /**
    * Each separate read creates its own events, which a slow consumer retains. Once those reads have
-   * cost more than a scan of this history, the remaining watchers share one.
+   * cost more than a scan of this history, the remaining watchers share one, and this returns false.
    */
-  #shouldShare({ length, span }: HistoryWindow): boolean {
-    if (length < FEW_CHANGES || this.#ready.size < 2) return false
-    if (this.#unshared > Math.max(span.to - span.from, MAX_UNSHARED_CHANGES)) return true
+  #chargeSeparateRead({ length, span }: HistoryWindow): boolean {
+    if (length < FEW_CHANGES || this.#ready.size < 2) return true
+    if (this.#unshared > Math.max(span.to - span.from, MAX_UNSHARED_CHANGES)) return false
     this.#unshared += length
-    return false
+    return true
   }
 
   /**

@@ -142,13 +142,22 @@ export class WatchHub implements Hub, Published, TaskSource {
     if (!this.hasWork) return
     if (this.#groups.size === 0) return this.#skip()
     const runner = this.#publishing
-    // Each command also reduces a delay, or a steady write load could outpace the background work.
-    if (this.#isDelayed || this.#mvcc.revision === this.#published + 1) {
+    if (this.#mvcc.revision === this.#published + 1) {
       const limit = this.deliveries + DELIVERY_WORK_PER_TURN
       while (runner.isRunnable && this.deliveries < limit) runner.step()
       this.#isDelayed = this.hasWork
     }
     runner.wake()
+  }
+
+  /** Whether delivery lags because of its amount of work, and is not waiting for the disk. */
+  get isOverloaded(): boolean {
+    return this.#isDelayed && this.#publishing.isRunnable
+  }
+
+  /** Delivers events until the overload has ended. The next command waits for this, or the lag would grow. */
+  *endOverload(): Task<void> {
+    for (yield; this.isOverloaded; yield) this.#publishing.step()
   }
 
   /** Like `publish`, for a large command that is not visible to readers until this task returns. */
@@ -183,8 +192,9 @@ export class WatchHub implements Hub, Published, TaskSource {
   }
 
   /**
-   * Called when the store has skipped the revisions after `from`. That compacts its history, but the watchers
-   * that were waiting for the next revision have missed nothing. Any other watcher is cancelled.
+   * Called when the store has skipped the revisions after `from`. That compacts its history, but the
+   * watchers that were waiting for the next revision have missed nothing. Any other watcher is
+   * cancelled.
    */
   skipRevisions(from: number): void {
     if (this.#published !== from) return

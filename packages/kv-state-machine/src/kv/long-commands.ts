@@ -34,6 +34,15 @@ export function mayBeLong(mvcc: MvccStore, command: KvCommand): boolean {
   return command.type === 'lease-revoke' && exceeds(mvcc.leases.keysOf(command.request.id).size)
 }
 
+/** Counts the comparisons and operations of a transaction, including those of nested ones. */
+export function countItems({ compare, success, failure }: TxnRequest): number {
+  let count = compare.length + success.length + failure.length
+  for (const branch of [success, failure])
+    for (const operation of branch)
+      if (operation.type === 'txn') count += countItems(operation.request)
+  return count
+}
+
 function readsMidway({ type, request }: Operation): boolean {
   return type === 'put' ? request.ignoreValue : type === 'range' && planNeedsDiskReads(request)
 }
