@@ -56,10 +56,12 @@ export async function guardRevisions(parts: Parts, waiting: Waiting): Promise<Gu
     propose: (command, options) =>
       guard.hold(() => node.propose(command, options), options, 'PROPOSAL_DROPPED'),
     // The raise compacts the history, so a client could not continue from an earlier read's revision.
-    read: (options) =>
-      typeof options?.consistency === 'object'
-        ? node.read(options)
-        : guard.hold(() => node.read(options), options, 'UNAVAILABLE'),
+    async read(options) {
+      // The node limits the number of reads while it has no leader.
+      const index = await node.read(options)
+      const isLocal = typeof options?.consistency === 'object'
+      return isLocal ? index : await guard.hold(async () => index, options, 'UNAVAILABLE')
+    },
   }
 }
 
@@ -67,7 +69,7 @@ class RevisionGuard {
   readonly #parts: Parts
   readonly #term: number
   readonly #isAlone: boolean
-  /** Each function sends one request. They expire, and the store limits the number of writes. */
+  /** Each function continues one request. The store limits the writes, and reads wait only under a leader. */
   readonly #held = new Set<() => void>()
   #isOpen = false
   #failure: unknown = null
@@ -89,7 +91,7 @@ class RevisionGuard {
     )
   }
 
-  /** Sends a request once the revision is raised. After the request timeout, rejects with `code`. */
+  /** Continues a request once the revision is raised. After the request timeout, rejects with `code`. */
   hold<Value>(
     request: () => Promise<Value>,
     options: Waiting | undefined,

@@ -125,6 +125,7 @@ function takeWrite(raft: RaftState): AppendBatch {
     late: [],
   }
   if (hardState !== null) effects.savedCommitIndex = raft.commitIndex
+  effects.hasWrittenEntries = entries.length > 0
   effects.held = []
   effects.hardStateChanged = false
   effects.ownerChanged = false
@@ -138,14 +139,15 @@ function hardStateOf(raft: RaftState): HardState {
 }
 
 /**
- * Returns a write that only saves the commit index, or null if it is already saved or another write is
- * pending. Nothing waits for it, so the caller need not report its completion, but must keep the writes in order.
+ * Returns a write that only saves the commit index, or null if another write is pending, or if the index is
+ * saved and the latest write had no entries. Nothing waits for it, so the caller need not report its completion, but must keep the writes in order.
  */
 export function takeIdleWrite(raft: RaftState): AppendBatch | null {
   const { effects, commitIndex } = raft
-  if (effects.savedCommitIndex >= commitIndex || effects.writing !== null || isUnsaved(raft))
-    return null
+  if (effects.writing !== null || isUnsaved(raft)) return null
+  if (effects.savedCommitIndex >= commitIndex && !effects.hasWrittenEntries) return null
   effects.savedCommitIndex = commitIndex
+  effects.hasWrittenEntries = false
   return { reset: null, entries: [], hardState: hardStateOf(raft) }
 }
 

@@ -21,6 +21,8 @@ export interface PendingEffects {
   /** True if the node id and cluster id must be persisted with the next disk write. */
   ownerChanged: boolean
   savedCommitIndex: LogIndex
+  /** Whether the latest write had entries. */
+  hasWrittenEntries: boolean
   reset: Position | null
   fetches: FetchWork[]
   fetchId: number
@@ -58,6 +60,7 @@ export function createPendingEffects(stored: Stored, id: NodeId): PendingEffects
     hardStateChanged: false,
     ownerChanged: stored.owner?.node !== id,
     savedCommitIndex: storedCommitIndex(stored),
+    hasWrittenEntries: false,
     reset: null,
     fetches: [],
     fetchId: 0,

@@ -420,6 +420,15 @@ describe('a member that is replaying its log', () => {
     expect(world.sent.filter(({ type }) => type === 'timeout-now')).toHaveLength(1)
   })
 
+  test('does not transfer the leadership to an arbiter', async () => {
+    await using world = await withReplay()
+    await world.restart('b', { leaderPriority: 0 })
+    world.isolate('c')
+    await world.elect('a')
+    await world.tick(20)
+    expect(statusOf(world, 'a').role).toBe('leader')
+  })
+
   test('keeps the leadership while the other members are replaying too', async () => {
     await using world = await withReplay()
     for (const id of 'bc') await restartBlocked(world, id)

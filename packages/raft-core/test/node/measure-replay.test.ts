@@ -31,14 +31,15 @@ test('a short log is measured exactly, and two snapshot intervals of it are exem
 })
 
 test('a long log is only sampled', async () => {
-  const { dataBytes, readBytes } = await measure(10_000_000, () => 1_000)
+  const { dataBytes, readBytes } = await measure(1_000_000, () => 1_000)
   expect(dataBytes).toBe(1_000)
-  expect(readBytes).toBeLessThan(5 << 20)
+  expect(readBytes).toBeLessThan((1_000_000 * 1_000) / 10)
 })
 
 test.each<[string, (index: number) => number]>([
   ['a few large entries at the end', (index) => (index > 99_900 ? 1 << 20 : 100)],
   ['one large entry in fifty', (index) => (index % 50 === 0 ? 1 << 20 : 100)],
+  ['one large entry at the start', (index) => (index === 1 ? 1 << 20 : 100)],
   ['large entries in the first half', (index) => (index < 50_000 ? 10_000 : 100)],
 ])('a log with %s is estimated within a factor of five', async (_, sizeAt) => {
   const sizes = Array.from({ length: 100_000 }, (_entry, at) => sizeAt(at + 1))
@@ -48,6 +49,6 @@ test.each<[string, (index: number) => number]>([
   expect(ratio).toBeLessThan(5)
 })
 
-test('a log of empty entries is not read completely', async () => {
+test('an empty entry counts as one byte', async () => {
   expect((await measure(1_000_000, () => 0, 10)).exemptIndex).toBe(20)
 })

@@ -1,5 +1,6 @@
 import { describe, expect, test, vi } from 'vitest'
 import {
+  bootstrapFromState,
   bootstrapMembership,
   recoverCluster,
   type RestoreMemberOptions,
@@ -10,7 +11,7 @@ import { encodeBackup } from '../../src/node/backup/backup-format.ts'
 import { bytesOf, streamOf } from '../support/backups.ts'
 import { Disk } from '../support/disk.ts'
 import { heartbeat, text } from '../support/messages.ts'
-import { TestStorage, watchOutcome, World } from '../support/world.ts'
+import { ListMachine, TestStorage, watchOutcome, World } from '../support/world.ts'
 
 const peer = (id: string) => ({ id, address: `at-${id}` })
 const membership = ['a', 'b', 'c'].map(peer)
@@ -352,6 +353,26 @@ test.each(['membership', 'contacts'])(
     expect((await world.start('a', trusting, disk)).warnings).toEqual([advice])
   },
 )
+
+test('a member that was imported alone does not start if its options name others', async () => {
+  await using world = new World()
+  const disk = new Disk()
+  await bootstrapFromState(new TestStorage(disk), { ...peer('a'), stateMachine: new ListMachine() })
+  await expect(world.start('a', { membership }, disk)).rejects.toMatchObject({
+    code: 'WRONG_STORAGE',
+  })
+})
+
+test('a sole initial member that has moved still starts if its contacts name others', async () => {
+  await using world = await World.of(['a'])
+  const { node } = await world.restart('a', { address: 'elsewhere' })
+  await world.tick(20)
+  await Promise.all([node.snapshot(), world.tick()])
+  expect(node.status().membershipIndex).toBeGreaterThan(1)
+  await world.restart('a', { contacts: membership })
+  await write(world, 'a', 'new')
+  expect(world.at('a').machine.state).toEqual(['new'])
+})
 
 test('a source may reuse its buffer, even if the storage keeps the chunks', async () => {
   const backup = await backupOf('abcdefghijklmnopqrstuvwxyz')

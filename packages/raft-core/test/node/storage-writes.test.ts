@@ -79,6 +79,19 @@ describe('the commit index', () => {
     expect(writes()).toEqual([5, 5, 5])
   })
 
+  test('is saved again if it was written together with the last entries', async () => {
+    await using world = await World.of(ids)
+    const writes = await countWrites(world)
+    world.isolate('c')
+    await write(world)
+    world.heal()
+    await world.tick(5)
+    const { node, storage } = world.at('c')
+    expect([writes()[2], storage.disk.hardState.commitIndex]).toEqual([1, node.status().lastIndex])
+    await world.tick(100)
+    expect(writes()[2]).toBe(2)
+  })
+
   test('is not saved ahead of an entry whose write hangs', async () => {
     await using world = await World.of(ids)
     const writes = await countWrites(world)

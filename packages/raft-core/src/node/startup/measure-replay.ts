@@ -7,8 +7,10 @@ import type { LogIndex } from '../../types.ts'
 /** A leader that keeps entries for a slow follower lets its log grow to this many snapshot intervals. */
 const EXEMPT_INTERVALS = 2
 const SAMPLE_BYTES = 64 << 10
-/** Each sample stands for this share of the remaining entries, so the latest additions are measured exactly. */
+/** A sample stands for at most this share of the remaining entries, so the latest additions are measured exactly. */
 const SAMPLE_SHARE = 1 / 5
+/** It stands for at most this many times its own entries, or one large entry could make a follower seem full. */
+const MAX_WEIGHT = 16
 
 /** Samples the entries in [from, to). `intervalBytes` is the log growth between two snapshots. */
 export async function measureReplay(
@@ -19,7 +21,10 @@ export async function measureReplay(
   let totalBytes = 0
   for (let next = from; next < to;) {
     const { count, bytes } = await readSample(storage, next, to)
-    const length = Math.max(count, Math.floor(SAMPLE_SHARE * (to - next)))
+    const length = Math.min(
+      MAX_WEIGHT * count,
+      Math.max(count, Math.floor(SAMPLE_SHARE * (to - next))),
+    )
     totalBytes += (length * bytes) / count
     next += length
   }
