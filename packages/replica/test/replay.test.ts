@@ -120,3 +120,23 @@ test.each<[Partial<ReplayFacts>, Finding['doubt'] | undefined]>([
 ])('classifyReplay(%o) reports %s', (facts, doubt) => {
   expect(classifyReplay({ ...CONSISTENT, ...facts })?.doubt).toBe(doubt)
 })
+
+test('a batch of small but slow commands yields to the event loop', async () => {
+  let nowMs = 0
+  const turnStartsMs: number[] = []
+  const environment = {
+    ...settings.environment,
+    now: () => nowMs,
+    schedule(turn: () => void) {
+      turnStartsMs.push(nowMs)
+      settings.environment.schedule(turn)
+    },
+  }
+  const slow = defineMachine({ initial, commands: { add: () => void (nowMs += 11) } })
+  const versions = new Versions(slow)
+  const local = new LocalState(versions, release, { ...settings, environment })
+  await apply(local, 1, BOOTSTRAP)
+  const calls = Array.from({ length: 7 }, (_, sequence) => ({ ...CALL, sequence }))
+  await apply(local, BOOTSTRAP.length + 1, calls)
+  expect(turnStartsMs).toEqual([22, 44, 66])
+})
