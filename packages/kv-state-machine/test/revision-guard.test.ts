@@ -92,6 +92,19 @@ test('before the raise, only a local read is served', async () => {
   await expect(kv.get('key')).rejects.toMatchObject({ code: 'UNAVAILABLE' })
 })
 
+test('the next leader raises the revision if the first one is deposed during its attempt', async () => {
+  const start = await restoreOntoAll(restoreKvStore, 60_000)
+  const stores = await Promise.all(membership.map(({ id }) => start(id)))
+  const leader = await Promise.any(
+    stores.map(async ({ node }) => {
+      for await (const { role } of node.watch()) if (role === 'leader') return node
+      throw new Error('the node has stopped')
+    }),
+  )
+  await leader.transferLeadership()
+  expect(await stores[0]!.put('key', 'new')).toEqual({ revision: NEW_YEAR + 60_000_001 })
+})
+
 test('an explicit amount is not raised further at the start', async () => {
   const firstCommands = bumpRevision({ by: 100 })
   const kv = await startAll(

@@ -141,7 +141,7 @@ class RevisionGuard {
 
   async #raiseWithRetries(signal: AbortSignal): Promise<void> {
     const { stateMachine, environment } = this.#parts
-    while (hasTermJumped(stateMachine, this.#term))
+    while (!signal.aborted && hasTermJumped(stateMachine, this.#term))
       await this.#raise({ signal }).catch((error: unknown) => {
         if (!(error instanceof RaftError) || error.code === 'STOPPED') throw error
         return sleep(environment, POLL_MS, signal)

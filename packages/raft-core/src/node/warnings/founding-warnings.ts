@@ -88,8 +88,9 @@ export class FoundingWarnings {
     const start = 'Start every initial member, and check that they can all reach each other'
     if (foundingIndex > CLUSTER_ID_INDEX)
       return (
-        `${start}. If no member has served since the restore, you can restore them all again with ` +
-        `another membership. If ${id} was restored a second time, its data is lost: replace it, or call ` +
+        `${start}. If one was started without its restore, stop it, delete its storage, and restore it. ` +
+        'If no member has served since the restore, you can restore them all again with another ' +
+        `membership. If ${id} was restored a second time, its data is lost: replace it, or call ` +
         'recoverCluster on the member with the most recent log if there is no leader'
       )
     return lastIndex < CLUSTER_ID_INDEX
