@@ -3,9 +3,11 @@ import { LONG, scaled } from '@coracle/tooling-vitest/long'
 import { describe, expect, test } from 'vitest'
 import type { GroupHostOptions } from '../../src/group-host/index.ts'
 import { formatMetrics } from '../../src/index.ts'
+import { Kind } from '../../src/shared-transport/packets.ts'
 import { pass, until } from '../shared-transport/network.ts'
 import { read } from '../support/messages.ts'
 import { FIXED, Hosts, type Room, startRoom } from './hosts.ts'
+import { ScriptedPeer } from './scripted-peer.ts'
 
 type Options = Partial<GroupHostOptions<Room>>
 
@@ -487,4 +489,19 @@ describe('with members that load slowly', () => {
       expect(names.filter((name) => hosts.storing(name) !== 'ab')).toEqual([])
     },
   )
+})
+
+test('a replica that a non-member has caused to load still runs when that node asks again', async () => {
+  const hosts = new Hosts(['a', 'b'])
+  const stranger = new ScriptedPeer(hosts, 'b')
+  await stranger.started
+  const host = await hosts.start('a', UNLOAD)
+  await host.create('room', ['a'])
+  await until(() => host.status().unloaded === 1)
+  await pass(1_500)
+  await stranger.send(Kind.hello)
+  await pass(2_900)
+  expect(host.status().unloaded).toBe(0)
+  await pass(2_000)
+  expect(host.status().unloaded).toBe(1)
 })

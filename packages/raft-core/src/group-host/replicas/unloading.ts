@@ -2,6 +2,7 @@
 import { RaftError } from '../../errors.ts'
 import { runAfter } from '../../platform/environment.ts'
 import { unlessAborted } from '../../platform/waiting.ts'
+import { RENEWAL_MS } from '../../shared-transport/pausing.ts'
 import { processOf } from '../../shared-transport/replica-id.ts'
 import { inGroup } from '../../warnings/warnings.ts'
 import type { HostContext } from '../context.ts'
@@ -124,11 +125,19 @@ export class Unloading<Group extends HostedGroup> {
     const nowMs = this.#now()
     for (const [name, atMs] of this.#justUnloaded)
       if (nowMs - atMs >= IN_FLIGHT_MS) this.#justUnloaded.delete(name)
-    for (const [name, { activeAtMs, requestedAtMs }] of Array.from(this.#loaded))
-      if (this.#replicas.get(name)?.isPaused !== true) {
+    for (const [name, { activeAtMs, requestedAtMs }] of Array.from(this.#loaded)) {
+      const replica = this.#replicas.get(name)
+      if (replica?.isPaused !== true) {
         this.#touch(name, requestedAtMs)
         this.#warnOfLeaseReads(name)
-      } else if (nowMs - activeAtMs >= this.#afterMs) this.#unload(name)
+        continue
+      }
+      // A node that this replica does not know learns of the load only by asking again. If the replica
+      // were unloaded by then, each question would load it again.
+      const mayBeAwaited =
+        requestedAtMs === -Infinity && nowMs - replica.transitionAtMs < RENEWAL_MS + IN_FLIGHT_MS
+      if (nowMs - activeAtMs >= this.#afterMs && !mayBeAwaited) this.#unload(name)
+    }
     this.#makeSpace()
   }
 
