@@ -220,3 +220,16 @@ test('a command waits for the deliveries of the previous one, so watchers cannot
   await member.apply(...times(20, () => command))
   expect(Math.min(...watchers.map(({ batches }) => batches.length))).toBeGreaterThanOrEqual(19)
 })
+
+test('new watchers of previous values do not restart the matching of a revision', async () => {
+  const member = new Member()
+  const [first] = member.watchNested(2_000)
+  // Unsorted keys make the matching take several turns.
+  const success = times(1_000, (at) => op.put(keyOf((at * 617) % 1_000), 'v'))
+  await member.apply({ type: 'txn', request: txn({ success }) })
+  for (let turn = 0; turn < 50; turn++) {
+    member.watch(watchRequest('other', '', { startRevision: 2, prevKv: true }))
+    member.turns.take()
+  }
+  expect(first?.batches).toHaveLength(1)
+})

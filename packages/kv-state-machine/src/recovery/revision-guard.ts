@@ -59,8 +59,8 @@ export async function guardRevisions(parts: Parts, waiting: Waiting): Promise<Gu
     async read(options) {
       // The node limits the number of reads while it has no leader.
       const index = await node.read(options)
-      const isLocal = typeof options?.consistency === 'object'
-      return isLocal ? index : await guard.hold(async () => index, options, 'UNAVAILABLE')
+      if (typeof options?.consistency === 'object' || guard.openIfRaised()) return index
+      return await guard.hold(() => node.read(options), options, 'UNAVAILABLE')
     },
   }
 }
@@ -98,8 +98,7 @@ class RevisionGuard {
     code: TimeoutCode,
   ): Promise<Value> {
     const { environment, requestTimeoutMs } = this.#parts
-    this.#openIfRaised()
-    if (this.#isOpen) return request()
+    if (this.openIfRaised()) return request()
     return new Promise((resolve, reject) => {
       const signal = options?.signal
       signal?.throwIfAborted()
@@ -112,7 +111,7 @@ class RevisionGuard {
       const abort = end(() => reject(signal?.reason))
       const expire = end(() => reject(this.#failure ?? notRaised(code)))
       const cancellations = [
-        environment.every(POLL_MS, () => this.#openIfRaised()),
+        environment.every(POLL_MS, () => this.openIfRaised()),
         onAbort(signal, abort),
         runAfter(environment, requestTimeoutMs, expire),
       ]
@@ -130,8 +129,10 @@ class RevisionGuard {
     return mayBeNew && mayReuseRevisions(stateMachine, this.#term)
   }
 
-  #openIfRaised(): void {
+  /** Returns whether requests may pass. */
+  openIfRaised(): boolean {
     if (!this.#isOpen && !this.#mustRaise()) this.#open()
+    return this.#isOpen
   }
 
   #open(): void {

@@ -77,6 +77,8 @@ export class WatchHub implements Hub, Published, TaskSource {
   #pendingRevision = 0
   /** A generation counter, incremented to invalidate in-flight disk reads. */
   #epoch = 0
+  /** Incremented when a new watcher may need previous values that a read has not loaded. */
+  #prevKvEpoch = 0
   /** True if event delivery is lagging because of a slow disk read or its amount of work. */
   #isDelayed = false
 
@@ -234,7 +236,7 @@ export class WatchHub implements Hub, Published, TaskSource {
     watch.next = watch.start > 0 ? watch.start : seen + 1
     // Restart any read that is in flight. It began before this watcher existed, so it may not load
     // the previous values that the watcher needs.
-    if (watch.group.prevKv && watch.next <= this.#mvcc.revision) this.#epoch += 1
+    if (watch.group.prevKv && watch.next <= this.#mvcc.revision) this.#prevKvEpoch += 1
     // If live delivery has already reached the start revision, the watcher must catch up from
     // history to avoid missing events.
     if (watch.next <= this.#collecting) watch.fallBehind(watch.next)
@@ -307,12 +309,14 @@ export class WatchHub implements Hub, Published, TaskSource {
     // The state can change during the disk read or a watcher callback, so check afterwards that the
     // batch is still valid.
     const epoch = this.#epoch
+    const prevKvEpoch = this.#prevKvEpoch
     let from = this.#position
-    const isValid = (): boolean =>
+    const isCurrent = (): boolean =>
       this.#epoch === epoch &&
       this.#position === from &&
       mvcc.compactRevision === compactRevision &&
       this.#pending.length === 0
+    const isValid = (): boolean => isCurrent() && this.#prevKvEpoch === prevKvEpoch
     const maxChanges = Math.min(BATCH_SIZE, this.#pace.changesPerTurn)
     const window = planAll(mvcc, { from, to: mvcc.end, maxChanges, maxBytes: FETCH_BYTES })
     let changes: FetchedChange[]
@@ -349,7 +353,8 @@ export class WatchHub implements Hub, Published, TaskSource {
         while (!matching.step()) {
           this.deliveries += DELIVERY_WORK_PER_TURN
           yield
-          if (!isValid()) return
+          // A new watcher reads this revision from history. Starting again for each would never end.
+          if (!isCurrent()) return
         }
         matching.commit(this.#matched)
         matches = matching.members.length

@@ -7,9 +7,10 @@ const BYTES = new Uint8Array(1 << 20)
 
 /** Measures a log whose entries have these sizes, and reports how much of it was read. */
 async function measure(count: number, sizeAt: (index: number) => number, intervalBytes = 0) {
-  let readBytes = 0
+  let [reads, readBytes] = [0, 0]
   const entries: Storage['entries'] = async (from, to, { maxBytes }) => {
     const read: Entry[] = []
+    reads += 1
     for (let index = from, left = maxBytes; index < to; index++) {
       left -= sizeAt(index)
       if (left < 0 && read.length > 0) break
@@ -19,20 +20,22 @@ async function measure(count: number, sizeAt: (index: number) => number, interva
     return read
   }
   const replay = await measureReplay({ entries }, { from: 1, to: count + 1, intervalBytes })
-  return { ...replay!, readBytes }
+  return { ...replay!, reads, readBytes }
 }
 
 test('a short log is measured exactly, and two snapshot intervals of it are exempt', async () => {
   expect(await measure(100, (index) => (index % 2 === 0 ? 10 : 30), 300)).toEqual({
     dataBytes: 20,
     exemptIndex: 30,
+    reads: 1,
     readBytes: 2_000,
   })
 })
 
 test('a long log is only sampled', async () => {
-  const { dataBytes, readBytes } = await measure(1_000_000, () => 1_000)
+  const { dataBytes, reads, readBytes } = await measure(1_000_000, () => 1_000)
   expect(dataBytes).toBe(1_000)
+  expect(reads).toBeLessThan(60)
   expect(readBytes).toBeLessThan((1_000_000 * 1_000) / 10)
 })
 
