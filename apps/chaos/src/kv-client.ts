@@ -1,3 +1,4 @@
+import type { Txn } from '@coracle/etcd-client'
 import type { KvTxn } from '@coracle/kv-state-machine'
 
 /** Short, so that clients keep the other members busy while one is unresponsive. */
@@ -27,7 +28,7 @@ export interface KvClient {
     key: string,
     options: { readonly previous: true },
   ): Promise<{ readonly previous?: readonly Value[] | undefined }>
-  txn(txn: KvTxn): Promise<{
+  txn(txn: KvTxn & Txn): Promise<{
     readonly succeeded: boolean
     readonly revision: number
     readonly results: readonly (readonly Value[])[]

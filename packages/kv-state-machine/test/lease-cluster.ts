@@ -2,7 +2,8 @@
  * A fake cluster that runs lease expiry in virtual time. Instead of using Raft, all members share
  * one log, and the test chooses the leader.
  */
-import { type Environment, type NodeStatus, RaftError } from '@coracle/raft-core'
+import { type Environment, type NodeStatus, RaftError, resolveOptions } from '@coracle/raft-core'
+import { warnThrough } from '@coracle/raft-core/internal'
 import {
   decodeCommand,
   type KvCommand,
@@ -23,6 +24,8 @@ export interface FakeCluster extends Disposable {
   readonly log: readonly KvCommand[]
   /** The maximum number of concurrent proposals. */
   readonly mostInFlight: number
+  /** The limit that each node reports. */
+  maxPendingProposals: number
   readonly now: number
   /** The number of running timers. */
   readonly timers: number
@@ -53,6 +56,8 @@ export interface FakeMember {
   readonly stateMachine: KvStateMachine
   readonly deadlines: LeaseDeadlines
   readonly expiry: LeaseExpiry
+  /** The codes of the member's warnings. */
+  readonly warnings: readonly string[]
   /** A hook that runs on every linearizable read, so that a test can delay or fail the read. */
   onRead: (() => Promise<void>) | null
   /** Whether this member is unaware of the latest leader change. */
@@ -70,6 +75,7 @@ type Beat = { readonly intervalMs: number; next: number; readonly beat: () => vo
 class Cluster implements FakeCluster {
   readonly log: KvCommand[] = []
   mostInFlight = 0
+  maxPendingProposals = 10_000
   now = 1_000
   term = 1
   leader: string | null = null
@@ -200,6 +206,7 @@ class Member implements FakeMember, Disposable {
   readonly stateMachine: KvStateMachine
   readonly deadlines: LeaseDeadlines
   readonly expiry: LeaseExpiry
+  readonly warnings: string[] = []
   onRead: (() => Promise<void>) | null = null
   isStale = false
   readonly #cluster: Cluster
@@ -212,7 +219,8 @@ class Member implements FakeMember, Disposable {
     this.stateMachine = stateMachine
     this.learn()
     const { environment, electionTimeoutMs } = cluster
-    const options = { node: this.#node(), stateMachine, environment, electionTimeoutMs }
+    const report = warnThrough((_, code) => void this.warnings.push(code))
+    const options = { node: this.#node(), stateMachine, environment, electionTimeoutMs, report }
     this.deadlines = leaseDeadlines(stateMachine, environment)
     this.expiry = leaseExpiry(options, this.deadlines)
   }
@@ -234,6 +242,8 @@ class Member implements FakeMember, Disposable {
         return 1
       },
       status: () => this.#status as NodeStatus,
+      reconfigure: async () =>
+        resolveOptions({ maxPendingProposals: this.#cluster.maxPendingProposals }),
     }
   }
 

@@ -1,5 +1,6 @@
 /** Work that grows with the store must yield to the event loop. These tests use the real batch size. */
 import type { Environment, NodeStatus } from '@coracle/raft-core'
+import { warnThrough } from '@coracle/raft-core/internal'
 import { describe, expect, test } from 'vitest'
 import type { TxnInit } from '../src/commands/inits.ts'
 import { type CommandInit, encodeCommand, kvStateMachine } from '../src/index.ts'
@@ -191,7 +192,7 @@ describe('many leases', () => {
       },
     }
     const options = { node, stateMachine: machine, environment: loop, electionTimeoutMs: 1_000 }
-    using expiry = leaseExpiry(options, deadlines)
+    using expiry = leaseExpiry({ ...options, report: warnThrough(undefined) }, deadlines)
     const check = (): Promise<number> => {
       loop.nowMs += 200
       for (const timer of loop.timers) timer()

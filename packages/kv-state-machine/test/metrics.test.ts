@@ -14,6 +14,7 @@ test("a store adds its size, quota, keys, leases and watchers to the node's metr
     coracle_kv_quota_bytes: 1e6,
     coracle_kv_keys: 3,
     coracle_kv_leases: 2,
+    coracle_kv_lease_expiry_lag_seconds: 0,
     coracle_kv_watchers: 1,
   })
 })

@@ -170,6 +170,19 @@ test("recovery warns if a transaction's condition depends on a lost value", asyn
   expect(damage[1]).toContain('a transaction after revision 4 compares a corrupt key')
 })
 
+test('an addition to a lost value keeps the other writes and revisions, and is reported once', async () => {
+  const addition = { by: 1, min: 0, max: 1e9 }
+  const success = [op.put('n', '', { addition }), op.put('m', '', { addition }), op.put('receipt')]
+  const after = [putOf('n', '', { addition }), { type: 'txn', request: txn({ success }) } as const]
+  const history = { before: [putOf('n', '7654321'), putOf('m', '41')], after }
+  const { truth, restored, lost, damage } = await salvage(history, flipIn('7654321'))
+  expect([lost, restored.revision]).toEqual([['n'], truth.revision])
+  expect(pairs(read(restored, '\0', '\0'))).toEqual(['m=42', 'receipt='])
+  expect(damage.filter((each) => each.includes('adds to a corrupt key'))).toEqual([
+    expect.stringContaining('after revision 3'),
+  ])
+})
+
 test('recovers keys from the index when the checkpoint file is lost', async () => {
   const commands = fc.array(command, { minLength: 60, maxLength: 200 })
   const property = fc.asyncProperty(commands, fc.nat(), fc.nat(), async (all, file, byte) => {

@@ -9,7 +9,7 @@ import type {
   PutResult,
 } from '../commands/types.ts'
 import { toBounds, type Key, toKey } from '../engine/key.ts'
-import { keysIn, select } from '../engine/mvcc/reading.ts'
+import { keysIn, type Readable, select } from '../engine/mvcc/reading.ts'
 import type { Selection } from '../engine/mvcc/selection.ts'
 import type { MvccStore } from '../engine/mvcc/mvcc-store.ts'
 import { finish, forEach, type IoTask, type Task } from '../tasks/task.ts'
@@ -97,6 +97,6 @@ export function* deleteRange(
   return previous === null ? result : returned.attach(result, previous)
 }
 
-function selectNewest(mvcc: MvccStore, key: Key): Selection {
-  return finish(select(mvcc, { from: key, to: `${key}\0`, single: true }, NEWEST))
+export function selectNewest(of: Readable, key: Key): Selection {
+  return finish(select(of, { from: key, to: `${key}\0`, single: true }, NEWEST))
 }

@@ -16,7 +16,7 @@ import type { KvContents } from '../snapshot/contents.ts'
 import { toContents, freezeState } from '../snapshot/frozen-state.ts'
 import { encodeSnapshot, readSnapshot, writeSnapshot } from '../snapshot/snapshot-codec.ts'
 import { synchronous } from '../tasks/scheduler.ts'
-import { comparesLost, withoutLostValues } from './lost-values.ts'
+import { comparesLost, withoutLostAdditions, withoutLostValues } from './lost-values.ts'
 import { recoveredHistory, type Placeholder, findPlaceholders } from './recovered-history.ts'
 import { type Report, type Verification, verifyState } from './verify.ts'
 import { contentsByIndex } from './without-checkpoint.ts'
@@ -83,7 +83,7 @@ export async function salvageKvState(
   if (verification !== null && index >= logStart.index && !(damage.length > 0 && logHasAll))
     return { ...(await fromCheckpoint(verification, options, report)), damage }
   if (log.snapshot !== null && logStart.index > 0) await load(scratch, log.snapshot)
-  const end = await replay(logStart, options, () => {})
+  const end = await replay(logStart, options)
   if (end > 0) return { contents: scratch.contents(), damage, lostKeys: [] }
   return { ...(await fromIndex(files, scratch, report)), damage }
 }
@@ -119,12 +119,21 @@ async function fromCheckpoint(
   const undated = new Set(
     placeholders.flatMap(({ key, revision }) => (revision === null ? [key] : [])),
   )
+  let firstAddition: number | undefined
   await replay(meta.position, options, ({ data }) => {
-    if (placeholders.length > 0 && comparesLost(data, scratch, undated))
+    if (placeholders.length === 0) return data
+    if (comparesLost(data, scratch, undated))
       report(
         `a transaction after revision ${scratch.revision} compares a corrupt key, so its outcome may differ from the original`,
       )
+    const rewritten = withoutLostAdditions(data, scratch)
+    if (rewritten !== null) firstAddition ??= scratch.revision
+    return rewritten ?? data
   })
+  if (firstAddition !== undefined)
+    report(
+      `a write after revision ${firstAddition} adds to a corrupt key. Each such sum is assumed to be within its bounds, so the outcome may differ from the original`,
+    )
   // Mark the incomplete history as compacted only after replaying the Raft log. If this were done
   // first, replayed transactions that read old revisions would fail.
   const contents = {
@@ -168,15 +177,14 @@ async function load(
 async function replay(
   from: Position,
   { log, scratch }: KvSalvageOptions,
-  inspect: (command: Entry) => void,
+  prepare: (command: Entry) => Uint8Array = ({ data }) => data,
 ): Promise<LogIndex> {
   let { index } = from
   for await (const entries of log.entriesAfter(from))
     for (const entry of entries) {
       index = entry.index
       if (entry.type !== 'command') continue
-      inspect(entry)
-      scratch.apply([entry])
+      scratch.apply([{ ...entry, data: prepare(entry) }])
     }
   return index
 }

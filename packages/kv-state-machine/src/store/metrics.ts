@@ -9,11 +9,12 @@ interface Parts {
   readonly stateMachine: KvStateMachine
   readonly quotaBackendBytes: number
   readonly leaseCount: number
+  readonly expiryLagMs: number
   readonly rejections: Rejections
 }
 
 export function storeMetrics(parts: Parts): readonly Metric[] {
-  const { node, stateMachine, quotaBackendBytes, leaseCount, rejections } = parts
+  const { node, stateMachine, quotaBackendBytes, leaseCount, expiryLagMs, rejections } = parts
   const rejected = Object.entries(rejections).map(([reason, value]) => ({
     labels: { reason },
     value,
@@ -25,6 +26,11 @@ export function storeMetrics(parts: Parts): readonly Metric[] {
       ['quota_bytes', 'The limit on coracle_kv_size_bytes, or 0.', quotaBackendBytes],
       ['keys', 'Number of keys.', stateMachine.keyCount],
       ['leases', 'Number of leases.', leaseCount],
+      [
+        'lease_expiry_lag_seconds',
+        'How overdue the oldest expired lease is, on the leader.',
+        expiryLagMs / 1_000,
+      ],
       ['watchers', 'Watches and mirrors on this member.', stateMachine.watchCounts().watchers],
       [
         'corrupted',

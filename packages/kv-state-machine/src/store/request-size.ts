@@ -12,7 +12,7 @@ export interface WriteSize {
   readonly stored: number
 }
 
-type Field = 'key' | 'value' | 'put' | 'delete' | 'get' | 'prefix' | 'from' | 'to'
+type Field = 'key' | 'value' | 'put' | 'add' | 'delete' | 'get' | 'prefix' | 'from' | 'to'
 type Fields = Partial<Record<Field, unknown>> | null | undefined
 
 const HEAD_BYTES = 255
@@ -36,7 +36,7 @@ export function sizeOfTxn(
   for (const branch of [txn.success, txn.failure] as Fields[][]) {
     let puts = 0
     for (const each of branch) {
-      puts += lengthOf(each?.put) + lengthOf(each?.value)
+      puts += lengthOf(each?.put ?? each?.add) + lengthOf(each?.value)
       command += lengthOfKeys(each?.delete ?? each?.get)
     }
     command += puts

@@ -2,14 +2,14 @@
 import type { KvStateMachine } from '@coracle/kv-state-machine'
 import type { Registry } from 'prom-client'
 import type { LeaseService } from './lease-service.ts'
-import { counter } from '../metrics/collect.ts'
+import { counter, gauge } from '../metrics/collect.ts'
 import { doubling, histogram } from '../metrics/histograms.ts'
 
 /** Starts collecting lease metrics. Returns a stop function. */
 export function leaseMetrics(
   registry: Registry,
   stateMachine: KvStateMachine,
-  service: Pick<LeaseService, 'expired'>,
+  { expiry }: Pick<LeaseService, 'expiry'>,
 ): () => void {
   const counts = { granted: 0, renewed: 0, revoked: 0 }
   const ttl = {
@@ -38,6 +38,11 @@ export function leaseMetrics(
     name: 'etcd_debugging_server_lease_expired_total',
     help: 'Expired leases that this member revoked as the leader.',
   }
-  counter(registry, expired, () => service.expired)
+  counter(registry, expired, () => expiry.expired)
+  const lag = {
+    name: 'coracle_lease_expiry_lag_seconds',
+    help: 'How overdue the oldest expired lease is, on the leader.',
+  }
+  gauge(registry, lag, () => expiry.lagMs / 1_000)
   return stop
 }

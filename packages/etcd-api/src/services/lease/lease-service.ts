@@ -7,6 +7,7 @@ import {
   LEASE_COST_BYTES,
   leaseDeadlines,
   type LeaseDeadlines,
+  type LeaseExpiry,
   leaseExpiry,
   MAX_LEASE_TTL,
   MAX_LEASES,
@@ -15,6 +16,7 @@ import {
   taskScheduler,
   type TimedLease,
 } from '@coracle/kv-state-machine/internal'
+import { warnThrough } from '@coracle/raft-core/internal'
 import type { Permit } from '../access/authorization.ts'
 import { toAuthVersion } from '../access/stream-permissions.ts'
 import { respondInOrder } from '../call/respond-in-order.ts'
@@ -31,14 +33,16 @@ import { leaseIds, type LeaseIds } from './lease-ids.ts'
 /** The lease service. Runs lease expiry until disposed. */
 export interface LeaseService extends Disposable {
   readonly methods: Record<string, Method>
-  /** The number of expired leases that this member revoked as leader. */
-  readonly expired: number
+  readonly expiry: Pick<LeaseExpiry, 'expired' | 'lagMs'>
 }
 
 export function leaseService(context: ServiceContext): LeaseService {
-  const { stateMachine, environment, memberId } = context.options
+  const { stateMachine, environment, memberId, slowRequests } = context.options
   const deadlines = leaseDeadlines(stateMachine, environment)
-  const expiry = leaseExpiry(context.options, deadlines)
+  const report = warnThrough(
+    slowRequests && ((message, code) => slowRequests.warn({ code }, message)),
+  )
+  const expiry = leaseExpiry({ ...context.options, report }, deadlines)
   const batches = keepAliveBatches(context)
   const ids = leaseIds(memberId, () => environment.random())
   return {
@@ -49,9 +53,7 @@ export function leaseService(context: ServiceContext): LeaseService {
       LeaseTimeToLive: unary(timeToLive(context, deadlines)),
       LeaseLeases: unary(leases(context, deadlines)),
     },
-    get expired() {
-      return expiry.expired
-    },
+    expiry,
     [Symbol.dispose]() {
       batches[Symbol.dispose]()
       expiry[Symbol.dispose]()

@@ -49,8 +49,8 @@ export interface AuditLog {
 }
 
 /**
- * Receives warnings about slow requests. At most ten warnings of each type are logged every ten
- * seconds. The number of suppressed warnings is logged afterwards.
+ * Receives warnings about slow requests and late lease expiry. At most ten warnings of each type are
+ * logged every ten seconds. The number of suppressed warnings is logged afterwards.
  */
 export interface SlowRequestLog {
   /** Logs a warning, using pino's signature. If it throws or rejects, the warning is dropped. */
