@@ -1,5 +1,5 @@
-import { keyValue, type KeyValueInput, type KeyValueOutput } from '@coracle/linearizability'
 import {
+  type CommandInit,
   type CompareTarget,
   durableKvStateMachine,
   encodeCommand,
@@ -14,6 +14,7 @@ import {
 import type { Command, LogIndex, StateMachine } from '@coracle/raft-core'
 import type { TestedMachine, Workload } from '@coracle/simulator'
 import { drawKeyValue } from '@coracle/simulator/internal'
+import { type KvInput, kvModel, type KvOutput } from './kv-model.ts'
 
 const encoder = new TextEncoder()
 const decoder = new TextDecoder()
@@ -33,10 +34,10 @@ const COMPACT_EVERY = 16
 const JUMP_EVERY = 37
 
 /**
- * Creates a workload that runs puts, deletes, transactions and reads against the key-value store.
- * Each operation returns the value that its key had before the operation.
+ * Creates a workload that runs puts, additions, deletes, expiries, transactions and reads against the
+ * key-value store. The first byte of each command is the lease to grant before it, or 0.
  */
-export function kvWorkload(): Workload<KeyValueInput, KeyValueOutput> {
+export function kvWorkload(): Workload<KvInput, KvOutput> {
   return {
     open: () => subjectOf(kvStateMachine(SMALL)),
     openOnFiles(files, environment) {
@@ -48,28 +49,42 @@ export function kvWorkload(): Workload<KeyValueInput, KeyValueOutput> {
     },
     draw(random, load, number) {
       const input = drawKeyValue(random, load, number)
-      // The etcd API has no append operation, so send a put instead.
-      return input.type === 'append' ? { ...input, type: 'put' } : input
+      if (input.type === 'get') return input
+      const { key } = input
+      const expires = random.chance(0.5)
+      if (random.chance(0.1)) return { type: 'expire', key }
+      // The store cannot append, so it adds instead.
+      if (input.type === 'append' || random.chance(0.2)) {
+        const [by, isInTxn] = [random.pick([1, -1]) * number, random.chance(0.5)]
+        const [min, max] = [random.pick([0, -1e15]), random.pick([2 * number, 1e15])]
+        return { type: 'add', key, by, min, max, expires, isInTxn }
+      }
+      if (input.type !== 'put') return input
+      return { ...input, expires, ...(random.chance(0.5) && { value: `${number}` }) }
     },
     isRead: ({ type }) => type === 'get',
-    encode: encodeInput,
-    model: keyValue(),
+    encode(input) {
+      const lease = 'expires' in input && input.expires ? leaseOf(input.key) : 0n
+      return Buffer.concat([Uint8Array.of(Number(lease)), encodeCommand(toCommand(input, lease))])
+    },
+    model: kvModel(),
   }
 }
 
 function subjectOf(
   machine: KvStateMachine,
   applier: StateMachine<KvResult> = machine,
-): TestedMachine<KeyValueInput, KeyValueOutput> {
-  function apply(
-    commands: readonly Command[],
-    outputs: KeyValueOutput[],
-  ): MaybePromise<KeyValueOutput[]> {
+): TestedMachine<KvInput, KvOutput> {
+  function apply(commands: readonly Command[], outputs: KvOutput[]): MaybePromise<KvOutput[]> {
     for (const command of commands.slice(outputs.length)) {
-      const before = maintenanceAt(command.index, machine.revision)
-      const results = applier.apply(
-        before === null ? [command] : [{ ...command, data: encodeCommand(before) }, command],
-      )
+      const id = BigInt(command.data[0] ?? 0)
+      const grant = id === 0n ? null : ({ type: 'lease-grant', request: { id, ttl: 1 } } as const)
+      const before = [maintenanceAt(command.index, machine.revision), grant]
+      const all = [
+        ...before.flatMap((each) => (each ? [encodeCommand(each)] : [])),
+        command.data.subarray(1),
+      ]
+      const results = applier.apply(all.map((data) => ({ ...command, data })))
       if (results instanceof Promise)
         return results.then((late) => apply(commands, [...outputs, lastOutputOf(late)]))
       outputs.push(lastOutputOf(results))
@@ -99,27 +114,40 @@ function maintenanceAt(index: LogIndex, revision: number): KvCommand | null {
   return { type: 'new-cluster', request: { bumpRevision: step - ((revision + 5) % step) } }
 }
 
-function lastOutputOf(results: readonly KvResult[]): KeyValueOutput {
+function lastOutputOf(results: readonly KvResult[]): KvOutput {
   return outputOf(results.at(-1) as KvResult)
 }
 
-function encodeInput(input: KeyValueInput): Uint8Array {
+/** Each of the keys `k1`, `k2` and so on has its own lease, so that the model can check them separately. */
+function leaseOf(key: string): bigint {
+  return BigInt(key.slice(1))
+}
+
+function toCommand(input: KvInput, lease: bigint): CommandInit {
   const key = encoder.encode(input.key)
   const read = { type: 'range', request: { key } } as const
   const write = (value: string) =>
-    ({ type: 'put', request: { key, value: encoder.encode(value), prevKv: true } }) as const
+    ({ type: 'put', request: { key, value: encoder.encode(value), lease, prevKv: true } }) as const
   switch (input.type) {
     case 'put':
     case 'append':
-      return encodeCommand(write(input.value))
+      return write(input.value)
+    case 'add': {
+      const request = { key, value: new Uint8Array(0), lease, addition: input }
+      const add = { type: 'put', request } as const
+      if (!input.isInTxn) return add
+      return { type: 'txn', request: { compare: [], success: [add, read], failure: [] } }
+    }
+    case 'expire':
+      return { type: 'lease-revoke', request: { id: leaseOf(input.key), renewal: 0 } }
     case 'delete':
-      return encodeCommand({ type: 'delete-range', request: { key, prevKv: true } })
+      return { type: 'delete-range', request: { key, prevKv: true } }
     case 'get':
-      return encodeCommand({ type: 'txn', request: { compare: [], success: [read], failure: [] } })
+      return { type: 'txn', request: { compare: [], success: [read], failure: [] } }
     case 'compare-and-set': {
       const compare = [{ key, operator: 'equal', target: toTarget(input.from) }] as const
       const success = [read, write(input.to)]
-      return encodeCommand({ type: 'txn', request: { compare, success, failure: [read] } })
+      return { type: 'txn', request: { compare, success, failure: [read] } }
     }
   }
 }
@@ -130,14 +158,15 @@ function toTarget(value: string | null): CompareTarget {
     : { type: 'value', value: encoder.encode(value) }
 }
 
-/** Extracts the key's previous value from a key-value store response. */
-function outputOf(result: KvResult | RangeResult | KvFailure): KeyValueOutput {
-  if (result.type === 'put') return textOf(result.prevKv?.value)
+function outputOf(result: KvResult | RangeResult | KvFailure): KvOutput {
+  if (result.type === 'failure') return result.code === 'LEASE_NOT_FOUND' ? null : result.code
+  if (result.type === 'lease-revoke') return null
+  if (result.type === 'put') return result.sum?.toString() ?? textOf(result.prevKv?.value)
   if (result.type === 'delete-range') return textOf(result.prevKvs[0]?.value)
   if (result.type === 'range') return textOf(result.kvs[0]?.value)
   if (result.type !== 'txn') throw new TypeError(`unexpected result of type ${result.type}`)
-  const [first] = result.results
-  return first === undefined ? null : outputOf(first)
+  const read = result.results.find(({ type }) => type === 'range')
+  return read === undefined ? null : outputOf(read)
 }
 
 function textOf(value: Uint8Array | undefined): string | null {
