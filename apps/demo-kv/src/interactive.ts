@@ -16,6 +16,10 @@ Compare and swap, write a key that expires in 10 seconds, and list all keys:
   ${CURL} -X PUT '${first}/kv/session?ttl=10' -d active
   ${CURL} ${second}/kv
 
+Count a visit through each follower:
+  ${CURL} -X POST '${first}/kv/visits?add=1'
+  ${CURL} -X POST '${second}/kv/visits?add=1'
+
 Crash the leader, and read again:
   ${KILL} ${cluster.processes.get(leader)?.pid}
   ${CURL} ${first}/kv/greeting
