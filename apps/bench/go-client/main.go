@@ -12,6 +12,7 @@ import (
 	"math/rand/v2"
 	"os"
 	"slices"
+	"strconv"
 	"strings"
 	"sync"
 	"sync/atomic"
@@ -58,7 +59,7 @@ type result struct {
 
 func main() {
 	addresses := flag.String("addresses", "127.0.0.1:2379", "host:port of the servers, with commas")
-	operation := flag.String("operation", "put", "get, list, put, watch, txn, fill or churn")
+	operation := flag.String("operation", "put", "get, list, put, watch, txn, increment, fill or churn")
 	connections := flag.Int("connections", 1, "connections, in turn to each server")
 	clients := flag.Int("clients", 1, "clients, in turn on each connection")
 	seconds := flag.Float64("seconds", 2, "duration")
@@ -138,6 +139,33 @@ var operations = map[string]operation{
 		_, err := client.Txn(ctx).If(exists).Then(then...).Else(then...).Commit()
 		return err
 	},
+	"increment": increment,
+}
+
+// increment adds 1 to a counter with compare-and-swap. A failed swap returns the current value, so
+// that the next attempt needs no separate read.
+func increment(ctx context.Context, client *clientv3.Client, _ string) error {
+	const key = "counter"
+	response, err := client.Get(ctx, key)
+	if err != nil {
+		return err
+	}
+	for pairs := response.Kvs; ; {
+		count, revision := 0, int64(0)
+		if len(pairs) > 0 {
+			if count, err = strconv.Atoi(string(pairs[0].Value)); err != nil {
+				return err
+			}
+			revision = pairs[0].ModRevision
+		}
+		unchanged := clientv3.Compare(clientv3.ModRevision(key), "=", revision)
+		put := clientv3.OpPut(key, strconv.Itoa(count+1))
+		swap, err := client.Txn(ctx).If(unchanged).Then(put).Else(clientv3.OpGet(key)).Commit()
+		if err != nil || swap.Succeeded {
+			return err
+		}
+		pairs = swap.Responses[0].GetResponseRange().Kvs
+	}
 }
 
 func putsPerFill() int {

@@ -26,7 +26,7 @@ import { benchReplica } from './replica/bench.ts'
 import { useScratchDirectory } from './scratch.ts'
 import { benchSimulation } from './simulation.ts'
 import { benchSqlite } from './sqlite.ts'
-import { benchStore } from './store.ts'
+import { benchCounter, benchStore } from './store.ts'
 import { TABLES_BENCHES } from './tables/bench.ts'
 import { type Bench, machine, type Row } from './report.ts'
 import { saveResults } from './saved-results.ts'
@@ -38,6 +38,7 @@ const BENCHES: Readonly<Record<string, Bench>> = {
   node: benchInProcess,
   openraft: benchOpenraft,
   store: benchStore,
+  counter: benchCounter,
   ...FEATURES_BENCHES,
   libraries: benchLibraries,
   'groups:busy': benchBusyGroups,

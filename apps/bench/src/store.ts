@@ -7,10 +7,10 @@ import { setTimeout as sleep } from 'node:timers/promises'
 import { goClient } from './etcd/generator.ts'
 import { findEtcd, startCluster } from './etcd/servers.ts'
 import { interleave, roundCount } from './interleave.ts'
-import { MEMBER, startTrio, type Trio } from './trio.ts'
+import { type Load, MEMBER, startTrio, type Trio } from './trio.ts'
 import { figure, type Row } from './report.ts'
 import { dataSetOf } from './store-data.ts'
-import { relativeTo } from './statistics.ts'
+import { relativeTo, type Samples } from './statistics.ts'
 
 /** Long enough to include snapshots and compactions. */
 const SECONDS = 3
@@ -40,21 +40,43 @@ async function* benchWith(
   await using tcp = await startTrio(process.execPath, [...flags, MEMBER, 'store:level+tcp'])
   await using grpc = await startTrio(process.execPath, [...flags, MEMBER, 'store:level+grpc'])
   await using file = await startTrio(process.execPath, [...flags, MEMBER, 'store:file+tcp'])
-  await using etcd = await startEtcd(progress)
+  await using etcd = await startEtcd('put', progress)
   const trios = { TCP: tcp, gRPC: grpc, 'storage-file': file, ...(etcd && { etcd }) }
   for (const load of LOADS) {
-    const turn = async (trio: Trio): Promise<number> => {
-      await sleep(PAUSE_MS)
-      return await trio.rate({ ...load, pace: 'together', seconds: SECONDS })
-    }
-    await interleave(trios, 1, turn)
-    const rates = await interleave(trios, roundCount(3), turn)
+    const rates = await measure(trios, load)
     const what = `put of ${figure(load.valueBytes)} bytes, ${load.inFlight} in flight`
     yield { section, what, unit: '/s', ...relativeTo('etcd', rates) }
   }
 }
 
-async function startEtcd(progress: (what: string) => void): Promise<Trio | null> {
+/** 64 clients increment one key: with `add` on the store, and with compare-and-swap on etcd. */
+export async function* benchCounter(progress: (what: string) => void): AsyncGenerator<Row> {
+  await using tcp = await startTrio(process.execPath, [MEMBER, 'counter:level+tcp'])
+  await using grpc = await startTrio(process.execPath, [MEMBER, 'counter:level+grpc'])
+  await using etcd = await startEtcd('increment', progress)
+  const trios = { TCP: tcp, gRPC: grpc, ...(etcd && { etcd }) }
+  const rates = await measure(trios, { inFlight: 64 })
+  const what = 'increments of one key, 64 in flight'
+  yield { section: 'counter', what, unit: '/s', ...relativeTo('etcd', rates) }
+}
+
+/** Measures the clusters in turns, after one round of warm-up. */
+async function measure(
+  trios: Readonly<Record<string, Trio>>,
+  load: Pick<Load, 'inFlight' | 'valueBytes'>,
+): Promise<Samples> {
+  const turn = async (trio: Trio): Promise<number> => {
+    await sleep(PAUSE_MS)
+    return await trio.rate({ ...load, pace: 'together', seconds: SECONDS })
+  }
+  await interleave(trios, 1, turn)
+  return await interleave(trios, roundCount(3), turn)
+}
+
+async function startEtcd(
+  operation: 'put' | 'increment',
+  progress: (what: string) => void,
+): Promise<Trio | null> {
   const product = findEtcd()
   progress(product === null ? 'etcd is not installed' : `comparing with ${product.name}`)
   if (product === null) return null
@@ -63,7 +85,7 @@ async function startEtcd(progress: (what: string) => void): Promise<Trio | null>
   return {
     async rate({ inFlight, valueBytes = 0 }) {
       const result = await generator.run({
-        operation: 'put',
+        operation,
         addresses: [cluster.leader],
         connections: 1,
         clients: inFlight,

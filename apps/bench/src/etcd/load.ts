@@ -27,10 +27,11 @@ export interface DataSet {
 
 /**
  * `fill` writes each key once, in transactions of up to 100 puts. `churn` performs the same number
- * of puts on random keys, with compaction. `watch` puts a key and waits for its event.
+ * of puts on random keys, with compaction. `watch` puts a key and waits for its event. `increment`
+ * adds 1 to a single key, and retries its compare-and-swap until it succeeds.
  */
 export interface DataSetLoad extends Omit<Load, 'operation'>, DataSet {
-  readonly operation: Operation | 'churn' | 'fill' | 'watch'
+  readonly operation: Operation | 'churn' | 'fill' | 'increment' | 'watch'
 }
 
 export interface Measured {

@@ -150,6 +150,20 @@ export const FEATURES: Readonly<Record<string, Feature>> = {
     await Promise.all([watch.next(), kv.node.read().then(() => watch.return?.())])
   }),
   'small: put': small((kv, at) => kv.put(keyOf(at % 100, 'small/'), VALUE)),
+  'small: put with a ttl': small((kv, at) =>
+    kv.put(keyOf(at % 100, 'expiring/'), VALUE, { ttl: 3_600 }),
+  ),
+  'small: add': small((kv, at) => kv.add(keyOf(at % 100, 'counters/'), 1)),
+  'small: add with a request key': small((kv, at) => {
+    const request = keyOf(at, 'requests/')
+    return kv.txn({
+      compare: [{ key: 'absent', version: 0 }],
+      success: [
+        { put: request, value: '', ttl: 3_600 },
+        { add: 'counter', by: 1 },
+      ],
+    })
+  }),
   'small: txn with a range of 10 keys': small((kv, at) =>
     kv.txn({
       compare: [{ key: 'absent', version: 0 }],
@@ -178,6 +192,13 @@ export const FEATURES: Readonly<Record<string, Feature>> = {
   'txn of 1,000 deletes': withKeys('b/', ({ kv, size }) =>
     kv.txn({ success: slices(size, 'b/').map((keys) => ({ delete: keys })) }),
   ),
+  'txn of 1,000 additions with a ttl, until n keys expire': plain(async ({ kv, size }) => {
+    const add = (at: number) => ({ add: keyOf(at, 'e/'), by: 1, ttl: 1 })
+    await repeat(size / TXN_OPERATIONS, 2, (txn) =>
+      kv.txn({ success: list(TXN_OPERATIONS, (at) => add(txn * TXN_OPERATIONS + at)) }),
+    )
+    while ((await kv.range({ prefix: 'e/' }, { countOnly: true })).count > 0) await sleep(100)
+  }),
   'delete with previous': withKeys('p/', ({ kv }) =>
     kv.delete({ prefix: 'p/' }, { previous: true }),
   ),

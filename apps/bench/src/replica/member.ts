@@ -33,7 +33,7 @@ const PAYLOAD = 'x'.repeat(256)
 const [kind = '', location = '', address = '', ...others] = process.argv.slice(2)
 const security = kind === 'unencrypted' ? { insecure: true } : { secret: process.env['SECRET'] }
 const options = { location, address, founders: [address, ...others], ...security }
-const start = kind === 'replica' ? replica : kind.startsWith('store:') ? store : bareNode
+const start = { replica, store, counter }[kind.split(':')[0] as string] ?? bareNode
 const subject = await start()
 console.log('ready')
 for await (const line of createInterface(process.stdin)) {
@@ -47,11 +47,11 @@ for await (const line of createInterface(process.stdin)) {
 process.exit()
 
 async function replica(): Promise<Subject> {
-  const counter = defineMachine({
+  const machine = defineMachine({
     initial: () => ({ bytes: 0 }),
     commands: { add: ({ state }, payload: string) => (state.bytes += payload.length) },
   })
-  const started = await startReplica(counter, options)
+  const started = await startReplica(machine, options)
   return { call: () => started.commands.add(PAYLOAD), status: () => started.status() }
 }
 
@@ -70,6 +70,12 @@ async function store(): Promise<Subject> {
       await kv.node.propose(encodeCommand({ type: 'compact', request: { revision } }))
   }
   return { call, status: () => kv.node.status() }
+}
+
+async function counter(): Promise<Subject> {
+  const kv = await startKvStore(createAdapters())
+  await kv.node.read()
+  return { call: () => kv.add('counter', 1), status: () => kv.node.status() }
 }
 
 async function bareNode(): Promise<Subject> {
