@@ -80,6 +80,11 @@ describe('shared leases', () => {
     expect(counts).toEqual([1_000, 1_000, 500])
   })
 
+  test('a grant does not count as a pending write', async () => {
+    const { kv } = await startCluster({ maxPendingProposals: 1 })
+    await expect(kv.put('a', '', { ttl: 5 })).resolves.toEqual({ revision: 2 })
+  })
+
   test('bursts of writes to one key reuse their leases', async () => {
     const { kv, stateMachine } = await startCluster()
     for (let round = 0; round < 4; round++) await times(1_500, () => kv.add('n', 1, { ttl: 3_600 }))
