@@ -112,6 +112,7 @@ test('invalid requests are rejected and change nothing', async () => {
   expect(await request('PUT /kv/%ff')).toMatch(/^400/)
   expect(await request('PUT /kv/a?ttl=soon')).toMatch(/^400 .*ttl/)
   expect(await request('POST /kv/a?add=1.5')).toMatch(/^400 .*add must be an integer/)
+  expect(await request('POST /kv/a', '50')).toMatch(/^400 .*without a body/)
   expect(await request('PUT /kv/a?expected=1')).toMatch(/^400 .*unknown parameter expected/)
   expect(await request('PUT /kv/a', 'x'.repeat(2 << 20))).toMatch(/^413/)
   expect(await request('PUT /members/n4', '127.0.0.1:99999')).toMatch(/^400 .*host:port/)
