@@ -24,28 +24,16 @@ const LOADS = [
   { inFlight: 64, valueBytes: 65_536 },
 ]
 
-/** The flag in the unit of the manual's production page. */
-const HEAP_FLAG = '--initial-old-space-size=256'
-
 export async function* benchStore(progress: (what: string) => void): AsyncGenerator<Row> {
-  yield* benchWith([], progress)
-  yield* benchWith([HEAP_FLAG], progress)
-}
-
-async function* benchWith(
-  flags: readonly string[],
-  progress: (what: string) => void,
-): AsyncGenerator<Row> {
-  const section = ['node', ...flags].join(' ')
-  await using tcp = await startTrio(process.execPath, [...flags, MEMBER, 'store:level+tcp'])
-  await using grpc = await startTrio(process.execPath, [...flags, MEMBER, 'store:level+grpc'])
-  await using file = await startTrio(process.execPath, [...flags, MEMBER, 'store:file+tcp'])
+  await using tcp = await startTrio(process.execPath, [MEMBER, 'store:level+tcp'])
+  await using grpc = await startTrio(process.execPath, [MEMBER, 'store:level+grpc'])
+  await using file = await startTrio(process.execPath, [MEMBER, 'store:file+tcp'])
   await using etcd = await startEtcd('put', progress)
   const trios = { TCP: tcp, gRPC: grpc, 'storage-file': file, ...(etcd && { etcd }) }
   for (const load of LOADS) {
     const rates = await measure(trios, load)
     const what = `put of ${figure(load.valueBytes)} bytes, ${load.inFlight} in flight`
-    yield { section, what, unit: '/s', ...relativeTo('etcd', rates) }
+    yield { section: 'store', what, unit: '/s', ...relativeTo('etcd', rates) }
   }
 }
 

@@ -6,7 +6,7 @@
  * @internal
  * @packageDocumentation
  */
-export { directoryBytes, fsyncDirectory, fsyncPath } from './storage/directory.ts'
+export { directoryBytes, fsyncDirectory, fsyncPath, volumeFreeBytes } from './storage/directory.ts'
 export { formatPlace } from './transport/address.ts'
 export { isBulkMessage } from './transport/bulk.ts'
 export { explainTlsError, guardHttpHandler } from './transport/callbacks.ts'

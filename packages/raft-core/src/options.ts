@@ -163,6 +163,9 @@ export interface NodeOptions extends ProtocolOptions {
    * that is larger. For a durable state machine, it is raised to twice the bytes written for the
    * previous snapshot. A node with peers varies each threshold by up to 25%, so that members do not
    * take their snapshots at the same time.
+   *
+   * If the commands are large, and the storage reports plenty of free space, the threshold of an
+   * in-memory state rises to four times its snapshot, but to at most two plus `maxUnappliedBytes`.
    */
   readonly snapshotBytes: number
   /**

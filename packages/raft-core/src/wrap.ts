@@ -38,6 +38,7 @@ export function wrapStorage(inner: Storage, overrides: Partial<Storage>): Storag
       dropUnfinished: true,
       readSnapshot: true,
       bytesOnDisk: true,
+      freeBytes: true,
       [Symbol.asyncDispose]: true,
     }),
   )

@@ -11,7 +11,7 @@ import {
   type StoredSnapshot,
 } from '@coracle/raft-core'
 import { corruptionError } from '@coracle/raft-core/internal'
-import { directoryBytes } from '@coracle/raft-core/internal/node'
+import { directoryBytes, volumeFreeBytes } from '@coracle/raft-core/internal/node'
 import { type Directory, type DirectoryOptions, openDirectory } from './directory.ts'
 import { Disk, type DiskOptions } from './disk.ts'
 import { attempt, warnOfError, type OnError } from './errors.ts'
@@ -96,6 +96,10 @@ export class FileStorage implements Storage {
 
   bytesOnDisk(): number {
     return directoryBytes(fs, this.#location)
+  }
+
+  freeBytes(): number {
+    return volumeFreeBytes(fs, this.#location)
   }
 
   async dropUnfinished(): Promise<void> {

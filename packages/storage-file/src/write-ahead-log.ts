@@ -1,6 +1,6 @@
 import { randomBytes } from 'node:crypto'
 import { RaftError, type StorageError } from '@coracle/raft-core'
-import { assert, corruptionError, isDiskFull } from '@coracle/raft-core/internal'
+import { assert, corruptionError, freeBuffer, isDiskFull } from '@coracle/raft-core/internal'
 import type { Disk } from './disk.ts'
 import { attempt, ioFailed, type OnError } from './errors.ts'
 import { readFully } from './files.ts'
@@ -235,7 +235,9 @@ export class WriteAheadLog {
       this.#averageRecordBytes += (bytes.byteLength - this.#averageRecordBytes) / 16
       // Preallocate the next segment at the halfway point, so that rotation does not stall writes.
       if (segment.end * 2 > segment.file.bytes) this.#prepareNext()
-      return { segment: segment.number, at, length: bytes.byteLength }
+      const length = bytes.byteLength
+      if (length > this.#scratch.length) freeBuffer(bytes)
+      return { segment: segment.number, at, length }
     }
     const { disk, waitForSpace } = this.#parts
     const write = (): Promise<void> | undefined => disk.write(segment.file.handle.fd, bytes, at)

@@ -4,7 +4,7 @@ import { join } from 'node:path'
 import { expect, onTestFinished, test } from 'vitest'
 import { fileStorage } from '../src/index.ts'
 
-test('the size on disk includes the log', async () => {
+test('the size on disk includes the log, and the free space is known', async () => {
   const location = await mkdtemp(join(tmpdir(), 'storage-file-'))
   onTestFinished(() => rm(location, { recursive: true }))
   await using storage = fileStorage({ location, fsync: false })
@@ -12,4 +12,5 @@ test('the size on disk includes the log', async () => {
   const entry = { index: 1, term: 1, type: 'command', data: new Uint8Array(100_000) } as const
   await storage.append({ reset: null, entries: [entry], hardState: null })
   expect(storage.bytesOnDisk?.()).toBeGreaterThan(100_000)
+  expect(storage.freeBytes?.()).toBeGreaterThan(0)
 })

@@ -40,6 +40,7 @@ interface DatabaseOptions {
   /** By default, every compaction fits. */
   readonly space?: CompactionSpace
   readonly bytesOnDisk?: (() => number) | undefined
+  readonly freeBytes?: (() => number) | undefined
   readonly writeBufferBytes?: number | undefined
   /** Default: a process warning. */
   readonly warn?: Warn | undefined
@@ -59,6 +60,8 @@ export class Database {
   readonly files: SnapshotFiles
   /** Measures the directory. A group has no size of its own. */
   readonly bytesOnDisk?: (() => number) | undefined
+  /** Absent for a group, because all groups of a directory would count on the same space. */
+  readonly freeBytes?: (() => number) | undefined
   readonly #engine: Engine
   readonly #sync: boolean
   readonly #lock: DirectoryLock | undefined
@@ -82,6 +85,7 @@ export class Database {
     this.location = location
     this.warn = options.warn ?? emitWarning
     this.bytesOnDisk = options.bytesOnDisk
+    this.freeBytes = options.freeBytes
     this.#engine = engine
     this.#sync = options.sync
     this.#lock = options.lock

@@ -108,6 +108,7 @@ async function openLocked(
       writeBufferBytes,
       warn,
       bytesOnDisk: fileSystem.totalBytes,
+      freeBytes: fileSystem.freeBytes,
     })
     // Sync after opening, or a power loss could resurrect log files that LevelDB just deleted.
     if (fsync) await attempt(location, () => fsyncPath(fs, nodePath, location))

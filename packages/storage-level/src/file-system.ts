@@ -4,7 +4,7 @@ import { join } from 'node:path'
 import { setTimeout } from 'node:timers/promises'
 import { promisify } from 'node:util'
 import { retryWhileBusy, type Warn } from '@coracle/raft-core/internal'
-import { directoryBytes } from '@coracle/raft-core/internal/node'
+import { directoryBytes, volumeFreeBytes } from '@coracle/raft-core/internal/node'
 import { ignoreMissing } from './errors.ts'
 import { type DirectoryLock, lockDirectory } from './lock.ts'
 import { syncDirectory } from './sync-directory.ts'
@@ -24,6 +24,8 @@ export interface FileSystem {
   size(name: string): Promise<number | null>
   /** The size of all files. */
   readonly totalBytes?: () => number
+  /** The free space on the volume. */
+  readonly freeBytes?: () => number
   rename(from: string, to: string): Promise<void>
   /** Does nothing if the file does not exist. */
   remove(name: string): Promise<void>
@@ -66,6 +68,7 @@ export function fileSystemAt(location: string): FileSystem {
     },
     size: async (name) => (await stat(path(name)).catch(ignoreMissing))?.size ?? null,
     totalBytes: () => directoryBytes(fs, location),
+    freeBytes: () => volumeFreeBytes(fs, location),
     rename: (from, to) => retryWhileBusy(() => rename(path(from), path(to))),
     remove: (name) => retryWhileBusy(() => rm(path(name), { force: true })),
     sync: () => withDescriptor(() => syncDirectory(location)),

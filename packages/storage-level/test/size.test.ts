@@ -17,6 +17,7 @@ test('the size on disk includes the log and the snapshot file', async () => {
   await storage.append(entries(1, 2, { bytes: 100_000 }))
   await writeSnapshot(storage, 300_000)
   expect(storage.bytesOnDisk?.()).toBeCloseTo(400_000, -4)
+  expect(storage.freeBytes?.()).toBeGreaterThan(0)
 })
 
 test('a shared directory has a size on disk, and its groups have none', async () => {
@@ -26,4 +27,5 @@ test('a shared directory has a size on disk, and its groups have none', async ()
   await storage.append(entries(1, 2, { bytes: 100_000 }))
   expect(disk.catalog?.bytesOnDisk?.()).toBeCloseTo(100_000, -4)
   expect(storage.bytesOnDisk?.()).toBeUndefined()
+  expect(storage.freeBytes?.()).toBeUndefined()
 })

@@ -21,6 +21,23 @@ function streamOf(payloadsToSend: readonly Uint8Array[]): Uint8Array {
   return new Uint8Array(Buffer.concat([MAGIC, ...payloadsToSend.map(framed)]))
 }
 
+test('a chunk can be overwritten once it is parsed, unless the parser says that it is shared', () => {
+  const property = fc.property(payloads, fc.integer({ min: 1, max: 5_000 }), (sent, chunkBytes) => {
+    const stream = streamOf(sent)
+    const parser = new FrameParser(1 << 20)
+    const found: Uint8Array[] = []
+    for (let at = 0; at < stream.length; at += chunkBytes) {
+      const chunk = stream.slice(at, at + chunkBytes)
+      parser.push(chunk, (payload) => found.push(payload) > 0)
+      if (!parser.hasSharedChunk) chunk.fill(0xaa)
+    }
+    expect(found.map((payload) => Buffer.from(payload).toString('hex'))).toEqual(
+      sent.map((payload) => Buffer.from(payload).toString('hex')),
+    )
+  })
+  fc.assert(property, { seed: 1 })
+})
+
 /** Feeds the stream to a parser, split at the given offsets. */
 function parse(stream: Uint8Array, cuts: readonly number[], maxFrameBytes = 1 << 20): Uint8Array[] {
   const parser = new FrameParser(maxFrameBytes)

@@ -44,7 +44,8 @@ export interface CooperativeKvStateMachine extends StateMachine<KvResult> {
   /**
    * Like {@link hashKv}, but also accepts the revisions of the last ten compactions. As in etcd, a
    * hash is saved at each compaction, so that members can still be compared after some of them have
-   * compacted. Stores larger than 64 MiB keep only the latest hash.
+   * compacted. Stores larger than 64 MiB keep only the latest hash. On a state machine that
+   * `startKvStore` runs, hashes are saved from your first call of `cooperative`, or the start of an etcd server.
    */
   hashKvBefore(revision: number, cancellable?: Cancellable): MaybePromise<KvHash | KvFailure>
   /** Returns a point-in-time view of the entire state, for export to other formats. */

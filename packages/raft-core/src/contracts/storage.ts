@@ -107,6 +107,13 @@ export interface Storage extends AsyncDisposable {
    * it, and omits the sample if it throws or returns undefined.
    */
   bytesOnDisk?(): number | undefined
+
+  /**
+   * Returns the free space on the storage's volume, in bytes. If there is plenty, a node with large
+   * commands keeps a longer log, and takes fewer snapshots. It does not if the method is missing, throws
+   * or returns undefined.
+   */
+  freeBytes?(): number | undefined
 }
 
 /** A storage whose `append` always returns a promise. */

@@ -2,6 +2,7 @@ import type { Command, StateMachine } from '../contracts/state-machine.ts'
 import type { Storage } from '../contracts/storage.ts'
 import { InvariantError, RaftError } from '../errors.ts'
 import type { NodeOptions } from '../options.ts'
+import { noteBuffers } from '../platform/collector-credit.ts'
 import type { Environment } from '../platform/environment.ts'
 import type { Raft } from '../protocol/raft.ts'
 import { ApplyMonitor, AWAITS_NODE } from '../state-machine/state-machine-mistakes.ts'
@@ -270,6 +271,7 @@ export class Applier<Result> {
     let answered = 0
     for (const entry of entries) {
       this.#bytesApplied += entry.data.length
+      noteBuffers(entry.data.length)
       if (entry.type !== 'no-op') this.#changedIndex = entry.index
       const result = entry.type === 'command' ? results[answered++] : undefined
       this.#proposals.applied(entry.index, entry.term, result)

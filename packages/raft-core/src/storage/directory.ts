@@ -49,6 +49,12 @@ export function directoryBytes(fs: typeof Fs, location: string): number {
     .reduce((sum, file) => sum + (file?.size ?? 0), 0)
 }
 
+/** The free space on the volume of `location`. Some file systems report no size, which gives 0. */
+export function volumeFreeBytes(fs: typeof Fs, location: string): number {
+  const { bavail, bsize } = fs.statfsSync(location)
+  return bavail * bsize
+}
+
 function listParents(path: PlatformPath, location: string): readonly string[] {
   const parent = path.dirname(location)
   return parent === location ? [] : [parent, ...listParents(path, parent)]

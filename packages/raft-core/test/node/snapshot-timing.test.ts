@@ -17,6 +17,7 @@ describe('the snapshot schedule', () => {
     minBytes: 0,
     factor: 1,
     hasPeers: true,
+    freeBytes: undefined as (() => number) | undefined,
   }
 
   function open(random = 0.5) {
@@ -46,6 +47,35 @@ describe('the snapshot schedule', () => {
       true,
       true,
     ])
+  })
+
+  const MiB = 1 << 20
+  const plenty = () => Infinity
+
+  test.each([
+    ['large commands', { minBytes: 10 * MiB }, 40 * MiB - 1_024],
+    ['large commands and a slow follower', { minBytes: 10 * MiB, factor: 2 }, 40 * MiB - 1_024],
+    ['small commands', { minBytes: 100_000, entries: 1_000 }, 100_000],
+    ['a large snapshot', { minBytes: 320 * MiB, factor: 2 }, 704 * MiB],
+    ['unknown free space', { minBytes: 10 * MiB, freeBytes: undefined }, 10 * MiB],
+    ['little free space', { minBytes: 10 * MiB, freeBytes: () => 1_063 * MiB }, 10 * MiB],
+    ['just enough space', { minBytes: 10 * MiB, freeBytes: () => 1_064 * MiB }, 40 * MiB - 1_024],
+  ])('with %s, is due at its own size', (_, growth, bytes) => {
+    for (const random of [0.5, 1]) {
+      const { isDue } = open(random)
+      const dueAt = bytes * (0.75 + random / 2)
+      const due = [dueAt - 1, dueAt].map((bytesApplied) =>
+        isDue({ freeBytes: plenty, ...growth, bytesApplied }),
+      )
+      expect(due).toEqual([false, true])
+    }
+  })
+
+  test('ends a longer interval when the free space runs short', () => {
+    const { isDue } = open()
+    const minBytes = 10 * MiB
+    expect(isDue({ minBytes, bytesApplied: 11 * MiB, freeBytes: plenty })).toBe(false)
+    expect(isDue({ minBytes, bytesApplied: 15 * MiB, freeBytes: () => 0 })).toBe(true)
   })
 
   test('counts the age once the log has many empty entries', () => {

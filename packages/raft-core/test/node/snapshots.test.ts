@@ -79,6 +79,27 @@ describe('taking snapshots', () => {
     expect([before, world.at('a').node.status().snapshotIndex]).toEqual([0, 4])
   })
 
+  test.each([
+    ['plenty of', () => Infinity, 7],
+    ['little', () => 1_000, 4],
+    ['unknown', () => undefined, 4],
+    ['unreadable', () => JSON.parse('') as number, 4],
+  ])(
+    'with %s free space, the log of large commands has its own limit',
+    async (_, freeBytes, index) => {
+      await using world = await World.of(['a'], { snapshotBytes: 1_000 })
+      const { node, storage } = world.at('a')
+      Object.assign(storage, { freeBytes })
+      const indexes = new Set<number>()
+      for (const bytes of [50_000, 55_000, 55_000, 55_000, 55_000]) {
+        watchOutcome(node.propose(text('x'.repeat(bytes))))
+        await world.settle()
+        indexes.add(node.status().snapshotIndex)
+      }
+      expect([...indexes].slice(0, 2)).toEqual([3, index])
+    },
+  )
+
   test('defers a snapshot until the log has grown by the size of the previous snapshot', async () => {
     const options = { snapshotBytes: 1_000, keepEntries: 0 }
     await using world = await World.of(['a'], options)
