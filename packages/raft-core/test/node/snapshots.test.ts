@@ -91,7 +91,7 @@ describe('taking snapshots', () => {
       const { node, storage } = world.at('a')
       Object.assign(storage, { freeBytes })
       const indexes = new Set<number>()
-      for (const bytes of [50_000, 55_000, 55_000, 55_000, 55_000]) {
+      for (const bytes of [10_000, 11_000, 11_000, 11_000, 11_000]) {
         watchOutcome(node.propose(text('x'.repeat(bytes))))
         await world.settle()
         indexes.add(node.status().snapshotIndex)
