@@ -44,7 +44,14 @@ const INDEPENDENT = {
   // With two copies, `processLimit` can repeat a warning, and `used` can miss one.
   // `processLookups` then runs two lookups per name, which is still bounded.
   // With two copies, `namedGroup` lets a warning name its group twice.
+  // Each copy postpones garbage collections with its own credit.
   'raft-core': [
+    'batchBytes',
+    'intervalBytes',
+    'isTimerRunning',
+    'levelBytes',
+    'parts',
+    'uncheckedBytes',
     'namedGroup',
     '{ signal }',
     'copies',
