@@ -48,6 +48,7 @@ const INDEPENDENT = {
   'raft-core': [
     'batchBytes',
     'intervalBytes',
+    'isDeclined',
     'isTimerRunning',
     'levelBytes',
     'parts',

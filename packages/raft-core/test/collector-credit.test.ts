@@ -16,7 +16,7 @@ function creditAfter(steps: readonly string[]): number[] {
   const script = `
     import { mock } from 'node:test'
     mock.timers.enable({ apis: ['setTimeout'] })
-    const { noteBuffers, noteCommands } = await import(${JSON.stringify(MODULE)})
+    const { declineCredit, noteBuffers, noteCommands } = await import(${JSON.stringify(MODULE)})
     const { getHeapStatistics } = await import('node:v8')
     const kept = []
     const load = (batches, count, bytes) => {
@@ -54,6 +54,7 @@ test.runIf(canRunSource).each([
   ['single commands', 'load(1_000, 1, 65_536)', 0],
   ['small batches', 'load(100, 64, 4_096)', 32],
   ['other buffers', 'noteBuffers(2 ** 30)', 0],
+  ['flags of its own', 'declineCredit(), load(9, 64, 65_536)', 0],
   ['a low memory limit', 'process.constrainedMemory = () => 2 ** 28, load(9, 64, 65_536)', 0],
 ])('with %s, the credit is smaller', (_, step, mebibytes) => {
   expect(creditAfter([step])).toEqual([mebibytes])

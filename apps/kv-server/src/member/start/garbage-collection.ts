@@ -1,5 +1,6 @@
 /** Tunes V8's garbage collector for a workload with a small heap and many buffer allocations. */
 import * as nodeModule from 'node:module'
+import { declineCredit } from '@coracle/raft-core/internal'
 
 /**
  * The minimum memory growth between major GCs, including buffers. Larger values use more memory and
@@ -16,6 +17,7 @@ export async function tuningGarbageCollection(serve: () => Promise<void>): Promi
   const { flushCompileCache } = nodeModule as { readonly flushCompileCache?: () => void }
   const { getHeapSpaceStatistics, setFlagsFromString } = process.getBuiltinModule('node:v8')
   flushCompileCache?.()
+  declineCredit()
   // Node 24 triggers a major GC after 64 MB of buffer allocations, but a minor GC only after 128 MB
   // (nodejs/node#61967). Lower the minor GC threshold to 16 MB.
   if (process.versions.node.startsWith('24.'))
