@@ -165,7 +165,7 @@ export interface NodeOptions extends ProtocolOptions {
    * take their snapshots at the same time.
    *
    * If the commands are large, and the storage reports plenty of free space, the threshold of an
-   * in-memory state rises to four times its snapshot, but to at most two plus `maxUnappliedBytes`.
+   * in-memory state rises to as much as four times its snapshot.
    */
   readonly snapshotBytes: number
   /**

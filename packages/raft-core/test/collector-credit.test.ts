@@ -55,6 +55,7 @@ test.runIf(canRunSource).each([
   ['small batches', 'load(100, 64, 4_096)', 32],
   ['other buffers', 'noteBuffers(2 ** 30)', 0],
   ['flags of its own', 'declineCredit(), load(9, 64, 65_536)', 0],
+  ['no free descriptor', 'process.memoryUsage.rss = () => null.fails, load(9, 64, 65_536)', 0],
   ['a low memory limit', 'process.constrainedMemory = () => 2 ** 28, load(9, 64, 65_536)', 0],
 ])('with %s, the credit is smaller', (_, step, mebibytes) => {
   expect(creditAfter([step])).toEqual([mebibytes])

@@ -24,6 +24,13 @@ function startTests(test: BenchTest): void {
     await bench.session(async (_, stored) => checkEqual(stored.lastIndex, 2, 'the last index'))
   })
 
+  test('freeBytes, if it exists, returns a number synchronously', async (bench) => {
+    await bench.session(async (storage) => {
+      const bytes = storage.freeBytes?.() ?? 0
+      check(typeof bytes === 'number' && bytes >= 0, 'freeBytes returns a size or undefined')
+    })
+  })
+
   test('a new storage is empty', async (bench) => {
     const nothing = {
       hardState: INITIAL_HARD_STATE,
