@@ -83,15 +83,15 @@ export class Cursor {
    * Exempts the started attempt from `maxAttempts`, unless leadership was lost. Errors are reported
    * instead of thrown, because the application may close its client right after the abort.
    */
-  async recordShutdown(started: Progress): Promise<void> {
+  async exemptAttempt(started: Progress): Promise<void> {
     using grace = afterGrace(this.#lock.clock, this.#grant.signal, RECORD_GRACE_MS)
     const progress = { ...started, shutdowns: (started.shutdowns ?? 0) + 1 }
     try {
       await this.#recordOutcome(progress, [this.#grant.held], grace.signal)
     } catch (error) {
       this.#lock.report(
-        `the run scheduled for ${new Date(progress.tick).toISOString()} was stopped, and the attempt may count towards maxAttempts`,
-        grace.signal.aborted ? `the shutdown was not recorded within ${RECORD_GRACE_MS} ms` : error,
+        `the run scheduled for ${new Date(progress.tick).toISOString()} has ended, and the attempt may count towards maxAttempts`,
+        grace.signal.aborted ? `its end was not recorded within ${RECORD_GRACE_MS} ms` : error,
       )
     }
   }

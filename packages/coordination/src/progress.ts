@@ -25,7 +25,7 @@ export interface Progress {
    * retry, for example because it completed.
    */
   readonly attempts: number
-  /** How many of the attempts ended in a shutdown, and do not count towards `maxAttempts`. */
+  /** How many of the attempts ended in a shutdown or were extra retries, and do not count towards `maxAttempts`. */
   readonly shutdowns?: number
   /** Hash of the cron expression and time zone, or null if no hash was stored. */
   readonly scheduleHash: number | null

@@ -74,6 +74,21 @@ test('retry backs off exponentially, and drops the tick after maxAttempts', asyn
   ])
 })
 
+test.each([
+  ['the next tick is due', HOUR_MS, HOUR_MS],
+  ['a day has passed', 100 * HOUR_MS, 24 * HOUR_MS],
+])('by default, a run that throws is retried until %s', async (_, periodMs, retriedMs) => {
+  const { run, runs, reported } = await start(periodMs)
+  run({}, ({ tick }) => +tick === periodMs && fail())
+  const isDropped = (): boolean => reported.some((message) => message.includes('was dropped'))
+  await sleep(periodMs + retriedMs - 60_000)
+  expect(isDropped()).toBe(false)
+  await sleep(130_000)
+  expect(isDropped()).toBe(true)
+  // The delay has reached a minute.
+  expect(runs.length).toBeLessThan(retriedMs / 60_000 + 10)
+})
+
 test('a shutdown interrupts the backoff, and leaves the run to the next leader', async () => {
   const { etcd, stop, running, run, runs } = await start(1_000)
   run({ retry: true }, fail)
@@ -143,7 +158,7 @@ test.each(['unresponsive', 'closed'])('a shutdown resolves if the client is %s',
     signal.throwIfAborted()
   })
   await Promise.all(running)
-  expect(reported.join()).toContain('was stopped, and the attempt may count towards maxAttempts')
+  expect(reported.join()).toContain('has ended, and the attempt may count towards maxAttempts')
 })
 
 test.each<[Options, string[]]>([
