@@ -49,7 +49,7 @@ app.addHook('preHandler', ({ headers }, _, next) => {
   else user.run(z.email().parse(headers['x-user']), next)
 })
 
-const Headers = z.object({ 'x-user': z.string(), 'idempotency-key': z.string() })
+const Headers = z.object({ 'x-user': z.string(), 'idempotency-key': z.string().min(1) })
 
 app.post('/orders', async ({ body, headers }) => ({
   id: await shop.placeOrder(Purchase.parse(body), Headers.parse(headers)['idempotency-key']),

@@ -20,7 +20,8 @@ test.for(['limit', 'maxModRevision'])('delete rejects the read option %s', async
   await expect(scripted().etcd.delete({ prefix: 'a' }, { [name]: 1 })).rejects.toThrow(TypeError)
 })
 
-test('an undefined namespace is rejected', () => {
+test('an undefined or empty namespace is rejected', () => {
+  expect(() => etcdClient({ namespace: '' })).toThrow('namespace must not be empty')
   expect(() => etcdClient({ namespace: undefined } as never)).toThrow('namespace must be a string')
 })
 

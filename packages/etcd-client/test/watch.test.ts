@@ -210,14 +210,31 @@ describe('a mirror', () => {
     expect(warn).toHaveBeenCalledTimes(isObserved ? 0 : 1)
   })
 
-  test('stops and rejects waiters when onChange throws', async () => {
+  test('cannot be read after a timeout of its signal', async () => {
     const { etcd, next } = scripted()
-    const starting = etcd.mirror('k', { onChange: ({ events }) => events[0]?.pair.json() })
+    const end = new AbortController()
+    const starting = etcd.mirror('k', { signal: end.signal })
     await (await next()).answer(at(10))
-    const waiting = settled((await starting).reached(20))
+    const mirror = await starting
+    const { pairs, ended } = mirror
+    end.abort(new DOMException('over', 'TimeoutError'))
+    expect(() => pairs.get('k')).toThrow('the mirror has stopped')
+    await expect(mirror.reached(10)).rejects.toBe(ended.reason)
+  })
+
+  test.each([
+    ['throws', (): unknown => JSON.parse('')],
+    ['rejects', async (): Promise<unknown> => JSON.parse('')],
+  ])('warns and continues if onChange %s', async (_, onChange) => {
+    using warn = vi.spyOn(process, 'emitWarning').mockImplementation(() => {})
+    const { etcd, next } = scripted()
+    const starting = etcd.mirror('k', { onChange })
+    await (await next()).answer(at(10))
+    await using mirror = await starting
     const stream = await next()
-    for (const response of [created(10), events(11)]) await stream.answer(response)
-    expect([await waiting, stream.isCanceled]).toEqual([expect.any(SyntaxError), true])
+    for (const response of [created(10), events(11), events(12)]) await stream.answer(response)
+    await mirror.reached(12)
+    expect(warn.mock.calls.map((call) => call.at(-1))).toEqual(Array(2).fill('CALLBACK_FAILED'))
   })
 })
 
