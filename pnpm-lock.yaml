@@ -974,9 +974,6 @@ importers:
       '@coracle/transport-tcp':
         specifier: workspace:~
         version: link:../transport-tcp
-      '@exodus/bytes':
-        specifier: 'catalog:'
-        version: 1.16.0
       '@peculiar/asn1-schema':
         specifier: 'catalog:'
         version: 3.1.1(asn1js@4.1.0)

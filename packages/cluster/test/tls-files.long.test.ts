@@ -1,3 +1,4 @@
+import { createPrivateKey } from 'node:crypto'
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
@@ -66,6 +67,24 @@ test.each<[string, (pem: string) => Buffer]>([
   for (const name of ['cert', 'key', 'ca'] as const) writeFileSync(files[name], save(OLD[name]))
   const { initial } = await openTlsFiles(files, {}, () => {})
   expect(initial).toEqual({ cert: OLD.cert, key: OLD.key, ca: OLD.ca })
+})
+
+test.each<[string, Buffer, string]>([
+  ['after a space', Buffer.from(` ${NEW.ca}`), NEW.ca],
+  ['in UTF-16', Buffer.from(NEW.ca.replaceAll('\n', '\r\n'), 'utf16le'), NEW.ca],
+  ['as a comment', Buffer.from(NEW.ca.replaceAll(/^/gm, '# ')), ''],
+])('reads a CA that was appended %s', async (_, appended, expected) => {
+  const files = createFiles()
+  writeFileSync(files.ca, appended, { flag: 'a' })
+  expect((await openTlsFiles(files, {}, () => {})).initial?.ca).toBe(OLD.ca + expected)
+})
+
+test('loads a key with a passphrase in the legacy format', async () => {
+  const passphrase = 'secret'
+  const format = { type: 'sec1', format: 'pem', cipher: 'aes-128-cbc', passphrase } as const
+  const key = createPrivateKey(OLD.key).export(format).toString()
+  const { initial } = await openTlsFiles(createFiles({ ...OLD, key }), { passphrase }, () => {})
+  expect(initial?.key).toBe(key)
 })
 
 test('rejects an invalid byte in a certificate, but not in a comment', async () => {

@@ -35,6 +35,7 @@ const SAVED: readonly (readonly [string, (pem: string) => string | Uint8Array])[
   ['with a byte order mark', (pem) => `\uFEFF${pem}`],
   ['in UTF-16', (pem) => Buffer.from(`\uFEFF${pem}`, 'utf16le')],
   ['with surrounding text', (pem) => `subject=CN - server\n\n${pem}\n# the end`],
+  ['after a name in Latin-1', (pem) => Buffer.from(`friendlyName: Büro\n${pem}`, 'latin1')],
   ['with the terminator of a C string', (pem) => `${pem}\0`],
   ['with YAML indentation', (pem) => pem.replaceAll(/^/gm, '    ')],
 ]
@@ -139,10 +140,11 @@ test('reads an empty revocation list, and rejects a certificate as one', async (
   )
 })
 
-test('reads every complete certificate in a CA file', async () => {
+test('reads every certificate in a CA file, and rejects an incomplete one', async () => {
+  const read = (text: string) => readAuthorities(authority.write('bundle.pem', text))
   const complete = authority.ca + files.cert
-  const file = authority.write('bundle.pem', complete + authority.ca.slice(0, 100))
-  expect(await readAuthorities(file)).toBe(complete)
+  expect(await read(complete)).toBe(complete)
+  await expect(read(complete + authority.ca.slice(0, 100))).rejects.toThrow('certificate 3 in')
 })
 
 test('accepts an OpenSSL TRUSTED CERTIFICATE as a CA', async () => {

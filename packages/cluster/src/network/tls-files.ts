@@ -5,8 +5,8 @@ import { resolve } from 'node:path'
 import { checkObject, checkString, warnUnknownOptions } from '@coracle/raft-core/checks'
 import type { TlsMaterial } from '@coracle/transport-tcp'
 import type { Log } from '@coracle/raft-core/log'
-import { legacyHookDecode } from '@exodus/bytes/encoding-lite.js'
 import { fileWatcher } from '../file-watcher.ts'
+import { readPem } from './pem.ts'
 
 /** Paths of the PEM files for mutual TLS. */
 export interface TlsFiles {
@@ -66,8 +66,9 @@ export async function openTlsFiles(
 async function read(paths: TlsFiles, base: TlsMaterial): Promise<TlsMaterial> {
   const load = async (name: keyof TlsFiles, check: (pem: string) => unknown): Promise<string> => {
     try {
-      // Invalid bytes make a PEM block invalid, and are harmless in the comments around it.
-      const pem = legacyHookDecode(await readFile(paths[name]))
+      const pem = readPem(await readFile(paths[name]))
+        .map(({ text }) => text)
+        .join('')
       check(pem)
       return pem
     } catch (cause) {
@@ -89,7 +90,7 @@ async function read(paths: TlsFiles, base: TlsMaterial): Promise<TlsMaterial> {
  * this: it ignores a truncated CA certificate, and trusts the public CAs if `ca` is empty.
  */
 function parseCertificates(pem: string): X509Certificate[] {
-  const starts = [...pem.matchAll(/-----BEGIN [A-Z0-9 ]*CERTIFICATE-----/g)]
-  if (starts.length === 0) throw new Error('the file contains no certificate')
-  return starts.map(({ index }) => new X509Certificate(pem.slice(index)))
+  const blocks = readPem(Buffer.from(pem)).filter(({ label }) => label.endsWith('CERTIFICATE'))
+  if (blocks.length === 0) throw new Error('the file contains no certificate')
+  return blocks.map(({ text }) => new X509Certificate(text))
 }

@@ -78,8 +78,7 @@ function formatPem(certificates: readonly X509Certificate[]): string {
 
 /** Rejects if the file contains no certificate. */
 export async function readCertificates(file: string): Promise<readonly X509Certificate[]> {
-  // As in etcd, a truncated certificate is skipped, which cannot grant access.
-  const blocks = (await readBlocks(file)).filter(({ isTruncated }) => !isTruncated)
+  const blocks = await readBlocks(file)
   // OpenSSL's TRUSTED CERTIFICATE blocks end with trust settings, which are ignored.
   const found = blocks.filter(({ label }) => label === null || label.endsWith('CERTIFICATE'))
   if (found.length === 0)
@@ -88,7 +87,10 @@ export async function readCertificates(file: string): Promise<readonly X509Certi
     try {
       return new X509Certificate(der)
     } catch (cause) {
-      throw new CertificateError(`certificate ${at + 1} in ${file} is invalid`, { cause })
+      throw new CertificateError(
+        `certificate ${at + 1} in ${file} is invalid or incomplete: correct or delete it`,
+        { cause },
+      )
     }
   })
 }

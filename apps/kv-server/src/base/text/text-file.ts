@@ -16,8 +16,6 @@ export function decodeText(bytes: Uint8Array): string {
     const encoding = decoder.encoding.toUpperCase()
     throw new Error(`invalid ${encoding} in line ${line}: save the file as UTF-8`, { cause })
   }
-  // Libraries such as Mbed TLS write PEM with the terminator of a C string.
-  text = text.replaceAll(/(-----\s*)\0+/g, '$1')
   // UTF-16 without a byte order mark is often valid UTF-8, but would be a different text.
   if (text.includes('\0')) throw new Error('unexpected NUL character: save the file as UTF-8')
   return text.replaceAll(/\r\n?/g, '\n')

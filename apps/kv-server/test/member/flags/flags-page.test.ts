@@ -46,7 +46,7 @@ ${table(
 )}
 
 Durations use Go syntax, such as \`300ms\`, \`90s\` or \`1h30m\`. Certificates, keys and revocation lists can be PEM
-or DER. Text files can be UTF-8, or UTF-16 with a byte order mark.
+or DER. Text around PEM blocks is ignored, as is a block that is commented out with \`#\`. Other text files can be UTF-8, or UTF-16 with a byte order mark.
 
 \`--data-dir\` defaults to \`<name>.coracle\`. In \`periodic\` mode, \`--auto-compaction-retention\` defaults to \`1h\`
 unless the cluster was [migrated from etcd](../operate/moving.md#history-retention).
