@@ -1,32 +1,5 @@
 # Rendered by helm from the chart in this directory, whose files have the SHA-256
-# 749657b23e96461e645b605d0b4e05ea1490bd39c19e9693dcc790ec48f62e33
----
-# Source: coracle/templates/network-policy.yaml
-apiVersion: networking.k8s.io/v1
-kind: NetworkPolicy
-metadata:
-  name: coracle
-  labels:
-    app.kubernetes.io/name: coracle
-    app.kubernetes.io/instance: coracle
-    app.kubernetes.io/version: "2.0.0"
-    app.kubernetes.io/managed-by: Helm
-spec:
-  podSelector:
-    matchLabels:
-      app.kubernetes.io/name: coracle
-      app.kubernetes.io/instance: coracle
-  policyTypes: [Ingress]
-  ingress:
-    - ports: [{ port: 2379 }, { port: 2380 }]
-      from:
-        - podSelector:
-            matchLabels:
-              app.kubernetes.io/name: coracle
-              app.kubernetes.io/instance: coracle
-    - ports: [{ port: 2379 }]
-    - ports: [{ port: 2381 }]
-
+# 2f9c5085248773fbd1686447d1134ba2036bd401a5473738f6be5a76f036a3da
 ---
 # Source: coracle/templates/disruption-budget.yaml
 # Node drains may evict only one member at a time.

@@ -51,3 +51,19 @@ install can still be repaired.
 {{- define "coracle.liveSurvivor" -}}
 {{ dig "metadata" "annotations" "coracle/survivor" "" (lookup "apps/v1" "StatefulSet" .Release.Namespace (include "coracle.name" .)) }}
 {{- end }}
+
+{{/* Whether a NetworkPolicy other than the chart's restricts connections to the members. */}}
+{{- define "coracle.hasOtherPolicy" -}}
+{{- $labels := include "coracle.podLabels" (list . (include "coracle.labels" .)) | fromYaml }}
+{{- range dig "items" list (lookup "networking.k8s.io/v1" "NetworkPolicy" .Release.Namespace "") }}
+{{- $selects := and (ne .metadata.name (include "coracle.name" $)) (has "Ingress" .spec.policyTypes) }}
+{{- range $label, $value := dig "podSelector" "matchLabels" dict .spec }}
+{{- $selects = and $selects (eq (get $labels $label) $value) }}
+{{- end }}
+{{- range dig "podSelector" "matchExpressions" list .spec }}
+{{- $matches := and (hasKey $labels .key) (or (not .values) (has (get $labels .key) .values)) }}
+{{- $selects = and $selects (eq $matches (has .operator (list "In" "Exists"))) }}
+{{- end }}
+{{- if $selects }}true{{ end }}
+{{- end }}
+{{- end }}
