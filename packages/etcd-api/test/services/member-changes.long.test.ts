@@ -1,7 +1,7 @@
 /** Membership changes never cause quorum loss. */
 import { encodeCommand } from '@coracle/kv-state-machine'
 import type { Membership } from '@coracle/raft-core'
-import { until } from '@coracle/tooling-test-support'
+import { eventually, until } from '@coracle/tooling-test-support'
 import { describe, expect, test } from 'vitest'
 import { text, wireId } from '../support/harness.ts'
 import { type RealCluster, type RealMember, startRealCluster } from '../support/real-cluster.ts'
@@ -177,3 +177,13 @@ function caughtUp({ node }: RealMember, learner: RealMember): Promise<unknown> {
     return peers.some(({ id, matchIndex }) => id === learner.id && matchIndex >= lastIndex)
   })
 }
+
+test.each([false, true])('a cluster of default nodes grows (learner: %s)', async (isLearner) => {
+  await using cluster = await startRealCluster({}, { ids: ['a'] })
+  const { leader } = cluster
+  const id = await add(leader, isLearner)
+  await cluster.join(id)
+  if (isLearner) await eventually(() => call(leader, 'MemberPromote', id))
+  await until('it votes', () => leader.node.status().membership.voters.includes(id))
+  await expect(expectWrites(leader)).resolves.toBeUndefined()
+})

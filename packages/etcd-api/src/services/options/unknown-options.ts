@@ -8,7 +8,7 @@ import type { EtcdServicesOptions } from './options.ts'
 export const SERVER_OPTIONS = [
   'admit', 'audit', 'auth', 'autoCompaction', 'browserHosts', 'checkClient', 'cluster',
   'corsOrigins', 'defragment', 'electionTimeoutMs', 'environment', 'expectsAuth', 'forward',
-  'hostWhitelist', 'isCatchingUp', 'isDiskFull', 'jsonGateway', 'keepaliveIntervalMs',
+  'holdsClients', 'hostWhitelist', 'isCatchingUp', 'isDiskFull', 'jsonGateway', 'keepaliveIntervalMs',
   'keepaliveMinTimeMs', 'keepaliveTimeoutMs', 'leaderPriority', 'limits', 'listen', 'listenHttp',
   'listenMetrics', 'logRedaction', 'logRedactionSecret', 'maxConcurrentStreams', 'member',
   'metrics', 'metricsDetail', 'node', 'onHttp', 'onRefused', 'serverVersion', 'servesAsLearner',
