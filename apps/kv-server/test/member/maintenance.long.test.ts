@@ -270,3 +270,26 @@ describe.runIf(isInstalled('etcdctl'))('etcdctl', () => {
     expect(await at(0, 'lock', 'l', 'echo', 'held')).toContain('held')
   })
 })
+
+test('snapshot save skips a member without a quorum, unless it is the only endpoint', async () => {
+  await using other = await startCluster({ size: 2 })
+  const [isolated, gone] = other.members as [TestMember, TestMember]
+  await gone.kill()
+  const file = join(directory, 'saved.db')
+  const save = (...members: TestMember[]) =>
+    run(
+      'save',
+      file,
+      `--endpoints=${members.map(({ address }) => address)}`,
+      '--command-timeout=2s',
+    )
+  const revision = (): number => JSON.parse(run('status', file, '-w', 'json').stdout).revision
+  const written = await member(0).client.put('saved', '')
+  expect(save(isolated, gone)).toMatchObject({
+    status: 1,
+    stderr: expect.stringContaining('no endpoint has a quorum'),
+  })
+  expect(save(isolated)).toMatchObject({ status: 0, stderr: expect.stringContaining('stale') })
+  expect(save(isolated, member(1)).status).toBe(0)
+  expect(revision()).toBeGreaterThanOrEqual(written.revision)
+})

@@ -1,4 +1,6 @@
 /** Starts test clusters from the built server, with a client for each member. */
+import { once } from 'node:events'
+import { createServer, get } from 'node:http'
 import type { ClientTls, EtcdClient } from '@coracle/etcd-client'
 import * as processes from '@coracle/tooling-processes'
 import { until } from '@coracle/tooling-test-support'
@@ -100,4 +102,26 @@ export async function expectAllHold(
   const [first] = hashes
   for (const { hash } of hashes)
     if (hash !== first?.hash) throw new Error(`members differ at revision ${revision}`)
+}
+
+/**
+ * Responds to the bootstrap check in place of an initial member, as `running` does. The cluster then
+ * bootstraps as if that member had failed directly afterwards.
+ */
+export async function standInFor(
+  absent: TestMember,
+  running: TestMember,
+): Promise<AsyncDisposable> {
+  const server = createServer(({ url }, response) => {
+    get(running.peerUrl + url, (view) =>
+      view.pipe(response.writeHead(view.statusCode ?? 500, view.headers)),
+    ).on('error', () => response.destroy())
+  })
+  await once(server.listen(absent.plan.peerPort, '127.0.0.1'), 'listening')
+  return {
+    async [Symbol.asyncDispose]() {
+      server.close().closeAllConnections()
+      await once(server, 'close')
+    },
+  }
 }

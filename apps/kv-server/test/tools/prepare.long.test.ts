@@ -71,7 +71,7 @@ test('a snapshot starts a new cluster, and never replaces an existing one', asyn
   second.start()
   await expectExit(prepare(first, snapshot, '--bump-revision=100'), 0, 'restored the snapshot')
   await Promise.all([first.restart(), second.ready()])
-  expect((await first.client.status()).revision).toBe(SNAPSHOT_REVISION + 100)
+  expect((await first.client.status()).revision).toBeGreaterThan(SNAPSHOT_REVISION + 100)
   await until('the learner is promoted', () => second.client.put('new', 'value').catch(() => null))
   await expectAllHold(cluster.members, 'new', WRITTEN)
 

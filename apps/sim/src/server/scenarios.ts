@@ -1,4 +1,5 @@
 /** Procedures and mistakes. Each starts from a converged cluster, and must lead to another. */
+import type { KeyValue } from '@coracle/kv-state-machine'
 import { superviseRejected } from '../harness/supervisor.ts'
 import type { Deployment } from './deployment.ts'
 import { Host } from './host.ts'
@@ -16,6 +17,8 @@ const JOIN_FAILED = /cannot fetch cluster info|error validating peerURLs/
 const RAN_BEFORE = /has already been (?:bootstrapped|removed)/
 /** A member exits if at least half of its peers were restored from another snapshot. */
 const OTHER_ORIGIN = /restore all members from the same file/
+/** No run has this many writes. */
+const MIN_RAISE = 100_000
 
 export const SCENARIOS: Readonly<Record<string, Scenario>> = {
   'lost disk': { sizes: [3, 5], run: loseDisk },
@@ -118,13 +121,6 @@ async function scaleUp(deployment: Deployment): Promise<void> {
   const { world, hosts } = deployment
   const old = [...hosts]
   const added = deployment.addHosts(2) as [Host, Host]
-  if (!world.plan.autoJoin) {
-    // A majority that has never reached an old member cannot know about it, as in etcd.
-    added[0].start(deployment.flags())
-    await world.eventually('the conflict is logged', () =>
-      /already belongs/.test(added[0].complaint),
-    )
-  }
   const stopped = old.filter(() => world.random.chance(0.6))
   for (const host of stopped) host.stop()
   await deployment.underFaults(async () => {
@@ -164,7 +160,7 @@ async function mistypeAddress(deployment: Deployment): Promise<void> {
 async function rebuild(deployment: Deployment): Promise<void> {
   const { world } = deployment
   const hosts = world.random.shuffle(deployment.hosts)
-  // Without --auto-join, a majority can bootstrap once the operator confirms that a machine is gone.
+  // The others must not bootstrap while a machine is absent, even if the operator confirms that its data is gone.
   const absent = !world.plan.autoJoin && world.random.chance(0.3) ? hosts.at(-1) : undefined
   deployment.token += '+'
   deployment.expectNewCluster([])
@@ -183,10 +179,8 @@ async function rebuild(deployment: Deployment): Promise<void> {
     }
   })
   if (absent === undefined) return
-  await world.eventually('a majority serves writes', () => {
-    for (const host of hosts) confirmDataIsGone(host)
-    return deployment.write()
-  })
+  for (const host of hosts) confirmDataIsGone(host)
+  await world.sleepUpTo(5_000)
   absent.start(deployment.flags())
 }
 
@@ -196,7 +190,8 @@ async function restore(deployment: Deployment): Promise<void> {
   const source = world.random.pick(hosts)
   deployment.expectNewCluster(await deployment.invariants.checkProgress([source]))
   const { stateMachine } = source.running as Member
-  const snapshot = { contents: stateMachine.contents(), hasList: world.random.chance(0.5) }
+  const contents = { ...stateMachine.contents(), isUnraised: world.random.chance(0.7) }
+  const snapshot = { contents, hasList: world.random.chance(0.5) }
   if (world.random.chance(0.5)) for (const host of hosts) host.stop()
   for (const host of hosts)
     host.expectedExit = new RegExp(`${OTHER_ORIGIN.source}|${RAN_BEFORE.source}`)
@@ -207,4 +202,21 @@ async function restore(deployment: Deployment): Promise<void> {
       await world.sleepUpTo(3_000)
     }
   })
+  if (!contents.isUnraised) return
+  await deployment.converge()
+  // The raise discards the history, so a write before it would have a revision in between.
+  const raised = (source.running as Member).stateMachine
+  const { compactRevision } = raised
+  const result = raised.range({ key: Uint8Array.of(0), rangeEnd: Uint8Array.of(0) })
+  const isEarly = ({ modRevision }: KeyValue): boolean =>
+    modRevision > contents.revision && modRevision < contents.revision + MIN_RAISE
+  if (
+    compactRevision < contents.revision + MIN_RAISE ||
+    result.type !== 'range' ||
+    result.kvs.some(isEarly)
+  )
+    world.violated(
+      'unique revisions',
+      'the restored cluster has served before its revision was raised',
+    )
 }

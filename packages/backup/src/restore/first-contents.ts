@@ -1,7 +1,7 @@
 /** Converts a backed-up state into the initial state of a restored cluster. */
 import { BACKUP_KEYS, type BackupStatus } from '@coracle/etcd-protocol/internal'
 import type { KvContents } from '@coracle/kv-state-machine'
-import type { Timeline } from '../archive/timelines.ts'
+import { MIN_CLOCK_COUNTER } from '@coracle/kv-state-machine/internal'
 import type { Moment } from '../base/error.ts'
 
 const BILLION = 1_000_000_000
@@ -29,9 +29,17 @@ function skipTo(revision: number, saved: KvContents): KvContents {
  * The result depends only on the archive. Members are restored separately, and must all compute the
  * same revision.
  */
-export function findSafeRevision(timelines: readonly Timeline[]): number {
-  const highest = Math.max(...timelines.map(({ last }) => last.revision))
+export function findSafeRevision(highest: number): number {
   return (Math.ceil(highest / BILLION) + 1) * BILLION
+}
+
+/**
+ * Returns the starting revision for a cluster that then raises it to the clock. If `highest` came from
+ * the clock, `safe` could be ahead of it, and each restore would choose the same revision.
+ */
+export function findLeastRevision(highest: number, safe: number): number {
+  // `markRestored` adds one revision, and only a higher one discards the history.
+  return highest >= MIN_CLOCK_COUNTER ? highest + 2 : safe
 }
 
 /**

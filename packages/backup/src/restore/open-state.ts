@@ -18,7 +18,12 @@ import {
 } from './coverage.ts'
 import { dropCompacted } from './compact.ts'
 import { catchFileError, type Full, readFull, type Reader } from './files.ts'
-import { findSafeRevision, markRestored, toFirstContents } from './first-contents.ts'
+import {
+  findLeastRevision,
+  findSafeRevision,
+  markRestored,
+  toFirstContents,
+} from './first-contents.ts'
 import { describeLockedDatabases } from './locked-databases.ts'
 import { describeForeign, withReader } from './reader.ts'
 import { RevisionConflict } from './replay.ts'
@@ -66,11 +71,11 @@ export interface BackupState extends AsyncDisposable {
   readonly presumedEnded?: readonly string[]
   /**
    * Returns the initial state for a new cluster. Deterministic for a given archive and options.
-   * Throws like `snapshot`.
+   * Throws like `snapshot`. Pass `isLeast` if the revision is then raised to the clock.
    *
    * @internal
    */
-  toFirstContents(options?: BumpOptions): KvContents
+  toFirstContents(options?: BumpOptions, use?: { readonly isLeast: boolean }): KvContents
 }
 
 /**
@@ -115,13 +120,10 @@ export async function openBackup(options: MomentOptions): Promise<BackupState> {
         ...describeClock(timeline, target),
         ...(await describeLockedDatabases(built.changes('checking for locked databases'))),
       ]
-      const safeRevision = findSafeRevision(timelines)
+      const highest = Math.max(...timelines.map(({ last }) => last.revision))
       const uncovered = target.time === Infinity ? [] : staleness
       return {
-        ...toState(
-          { full, built, warnings, uncovered, safeRevision },
-          reader.archive.platform.clock,
-        ),
+        ...toState({ full, built, warnings, uncovered, highest }, reader.archive.platform.clock),
         mayBeStale: staleness.length > 0,
         presumedEnded: isByTime
           ? timelines.slice(0, timelines.indexOf(chosen)).map(({ name }) => name)
@@ -248,14 +250,15 @@ function toState(
     readonly warnings: readonly string[]
     /** The reasons why the state may lack writes from before the requested time. */
     readonly uncovered: readonly string[]
-    readonly safeRevision: number
+    /** The highest revision in the archive. */
+    readonly highest: number
   },
   clock: Clock,
 ): BackupState {
-  const { full, built, warnings, uncovered, safeRevision } = parts
+  const { full, built, warnings, uncovered, highest } = parts
   const { contents, replay } = built
   const moment = toMoment({ ...full.file, revision: replay.revision, time: replay.time })
-  const toFirst = (options: BumpOptions = {}): KvContents => {
+  const toFirst = (options: BumpOptions = {}, { isLeast = false } = {}): KvContents => {
     checkObject('options', options)
     if (uncovered.length > 0)
       throw new BackupError(
@@ -265,7 +268,9 @@ function toState(
       )
     const { bumpRevision } = options
     const marked = markRestored(contents, moment, full.header.origin.lineage)
-    if (bumpRevision === undefined) return dropCompacted(toFirstContents(marked, safeRevision))
+    const safe = findSafeRevision(highest)
+    const byDefault = isLeast ? findLeastRevision(highest, safe) : safe
+    if (bumpRevision === undefined) return dropCompacted(toFirstContents(marked, byDefault))
     checkInteger('bumpRevision', bumpRevision)
     checkInteger('the bumped revision', marked.revision + bumpRevision)
     return dropCompacted(toFirstContents(marked, marked.revision + bumpRevision))

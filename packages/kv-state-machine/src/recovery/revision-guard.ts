@@ -10,17 +10,15 @@ import {
   type Waiting,
 } from '@coracle/raft-core'
 import { onAbort, runAfter, sleep } from '@coracle/raft-core/internal'
-import { readRecord } from '../cluster/record-codec.ts'
-import { encodeCommand, ownCommand } from '../commands/command-codec.ts'
 import type { KvResult } from '../commands/types.ts'
 import type { KvStateMachine } from '../machine/contract.ts'
-import { encodeBump } from './bump-revision.ts'
+import { awaitEarlierCommands, encodeBump } from './bump-revision.ts'
 import {
   encodeCheckedTerm,
   hasTermJumped,
+  isUnraised,
   MIN_CLOCK_COUNTER,
   mayReuseRevisions,
-  UNCHECKED_TERM,
 } from './checked-term.ts'
 import { raiseRevision, revisionByClock } from './raise-revision.ts'
 
@@ -151,9 +149,7 @@ class RevisionGuard {
 
   async #raise(waiting: Waiting): Promise<void> {
     const { node, stateMachine, environment } = this.#parts
-    // Unlike a read, this empty transaction also waits for the uncommitted commands of an earlier attempt.
-    const request = { compare: [], success: [], failure: [] }
-    await node.propose(ownCommand(encodeCommand({ type: 'txn', request })), waiting)
+    await awaitEarlierCommands(node, waiting)
     if (this.#mustRaise()) {
       const amount = nextRevision(stateMachine, environment) - stateMachine.revision
       const commands = encodeBump(amount, stateMachine.alarms())
@@ -167,7 +163,7 @@ class RevisionGuard {
 function nextRevision(stateMachine: KvStateMachine, environment: Environment): number {
   const { revision } = stateMachine
   // If the restore has raised it, a constant step would overtake the clock, from which the next restore starts.
-  return readRecord(stateMachine, 'checkedTerm')?.term === UNCHECKED_TERM
+  return isUnraised(stateMachine)
     ? Math.max(revision, revisionByClock(revision, environment))
     : raiseRevision(revision, undefined, environment)
 }

@@ -4,12 +4,6 @@ import type { KvContents } from '@coracle/kv-state-machine'
 import { ROOT } from '@coracle/kv-state-machine/internal'
 import type { Membership, Position, Storage } from '@coracle/raft-core'
 
-/**
- * The default amount by which a restore or a recovery raises the revision, so that fencing tokens do not
- * repeat. It is a constant, because members are restored separately and must reach the same revision.
- */
-export const REVISION_BUMP = 1_000_000_000
-
 /** The Raft term and index of the snapshot. Every member's log starts at the next index. */
 const BEGINNING: Position = { term: 1, index: 1 }
 /** Independent of `--bcrypt-cost`, which may differ between members. */

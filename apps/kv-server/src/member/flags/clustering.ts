@@ -30,7 +30,7 @@ export interface ClusterSettings {
   readonly 'peer-transport': 'tcp' | 'grpc'
 }
 
-const LOCAL_PEER = 'http://localhost:2380'
+export const LOCAL_PEER = 'http://localhost:2380'
 
 export const CLUSTER_FLAGS: FlagsFor<ClusterSettings> = {
   name: text('name', 'default', 'member name, as listed in --initial-cluster'),

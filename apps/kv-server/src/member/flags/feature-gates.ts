@@ -26,6 +26,7 @@ const KNOWN = new Set([
   'TxnModeWriteWithSharedBuffer',
   'FastLeaseKeepAlive',
   'PriorityRequest',
+  'NonBlockingDefrag',
 ])
 
 export const FEATURE_FLAGS: { readonly 'feature-gates': Flag<FeatureGates> } = {

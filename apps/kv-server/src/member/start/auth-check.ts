@@ -1,5 +1,6 @@
 /** Detects a cluster that is open although the member is configured to require a password. */
 import type { KvStateMachine } from '@coracle/kv-state-machine'
+import { isUnraised } from '@coracle/kv-state-machine/internal'
 import type { RaftNode } from '@coracle/raft-core'
 import { awaitReplay } from '@coracle/raft-core/internal'
 import type { Log } from '../../base/log/log.ts'
@@ -48,7 +49,8 @@ export function findAuthFailure(config: ServerConfig, { auth }: KvStateMachine):
 async function catchUp(config: ServerConfig, parts: Parts): Promise<void> {
   const { node, log, signal = new AbortController().signal } = parts
   // A cluster that is still bootstrapping has no entries, and may never reach a quorum.
-  if (config.isNewCluster && node.status().lastIndex <= INITIAL_INDEX) return
+  const isNew = config.isNewCluster || isUnraised(parts.stateMachine)
+  if (isNew && node.status().lastIndex <= INITIAL_INDEX) return
   log.info('waiting for a quorum, to check that authentication is enabled')
   if (await publishMember(node, toMemberAttributes(config), { signal })) return
   signal.throwIfAborted()

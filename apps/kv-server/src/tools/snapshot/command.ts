@@ -107,7 +107,7 @@ function commandLine(choose: (work: () => Promise<void>) => void): Command {
     .description('restore a snapshot to a data directory for a new cluster')
     .option(
       '--bump-revision <number>',
-      "increase the revision by this number (default: one billion, or 0 for etcd's files)",
+      "increase the revision by at least this number, or keep it with 0 (default: 0 only for etcd's files)",
       parseInteger,
     )
     .addOption(
@@ -119,7 +119,7 @@ function commandLine(choose: (work: () => Promise<void>) => void): Command {
     .addOption(
       toggle(
         'skip-hash-check',
-        'accept a file without a valid hash, such as the database of a stopped etcd',
+        'accept a file without a valid hash, such as the database of a stopped etcd, or a corrupted data directory',
       ).default(false),
     )
     .addOption(new Option('-w, --write-out <format>').hideHelp())

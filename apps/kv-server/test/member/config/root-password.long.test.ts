@@ -12,6 +12,7 @@ import {
   builtProgram,
   createCluster,
   SHORT_TIMEOUTS,
+  standInFor,
   type StartOptions,
   type TestCluster,
   type TestMember,
@@ -81,7 +82,10 @@ test('a cluster requires the password before its first election, and on members 
   await logged(first.start(), 'started member')
   await expect(first.client.status()).rejects.toThrow(ANONYMOUS)
   const early = first.client.put('key', 'anonymous').catch(String)
-  await Promise.all([second.restart(withPassword()), first.ready()])
+  {
+    await using _ = await standInFor(odd, first)
+    await Promise.all([second.restart(withPassword()), first.ready()])
+  }
   expect(await early).toContain(ANONYMOUS)
   await using root = asRoot(first)
   await root.put('key', 'value')
@@ -227,18 +231,18 @@ test('a member with a password exits whenever authentication is disabled', async
   await member.client.put('key', 'open on purpose')
 })
 
-test('a joining member with a password checks the cluster, and exits if it is removed', async () => {
+test('a member that requires authentication does not join an open cluster', async () => {
   await using cluster = await createStoppedCluster(3)
   const [first, , last] = cluster.members as Three
   const endpoint = `--endpoints=${first.address}`
   await Promise.all(cluster.members.map((member) => member.restart()))
-  await wipe(last)
+  const members = await first.client.members.list()
   const joining = withPassword(PASSWORD, '--auto-join')
-  await expect(last.restart(joining)).rejects.toThrow(DISABLED)
-
-  const { memberId } = await readIdentity(last.plan.dataDir)
-  await eventually(() => coracle(endpoint, 'member', 'remove', memberId))
-  await logged(last.start(joining), 'permanently removed')
+  for (const options of [joining, { flags: ['--strict-root-password', '--auto-join'] }]) {
+    await wipe(last)
+    await expect(last.restart(options)).rejects.toThrow(DISABLED)
+    expect((await first.client.members.list()).members).toEqual(members.members)
+  }
 
   await wipe(last)
   await first.client.put('key', 'value')

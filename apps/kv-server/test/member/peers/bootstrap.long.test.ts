@@ -11,6 +11,7 @@ import {
   createCluster,
   expectAllHold,
   putSomewhere,
+  standInFor,
   type TestMember,
 } from '../../support/members.ts'
 
@@ -59,11 +60,28 @@ async function expectThreeVoters(members: Three, data = DATA): Promise<void> {
   expect((await admin.members()).map(({ isLearner }) => isLearner)).toEqual([false, false, false])
 }
 
-test('a member can start after the majority has bootstrapped the cluster', async () => {
-  await using cluster = await createStoppedCluster()
-  const [first, second, late] = cluster.members as Three
+async function bootstrapWithoutLast([first, second, last]: Three): Promise<void> {
+  await using _ = await standInFor(last, first)
   await Promise.all([first.restart(), second.restart()])
   await putSomewhere([first, second], 'key', 'acknowledged')
+}
+
+test('an empty majority does not bootstrap while the member with the data is down', async () => {
+  await using cluster = await createCluster({ size: 3 })
+  const [first, second, intact] = cluster.members as Three
+  await cluster.ready()
+  await Promise.all([intact.kill(), wipe(first), wipe(second)])
+  second.start()
+  await logged(first.start(), 'waiting for all initial members')
+  expect(first.logText()).not.toContain('ready to serve client requests')
+  intact.start()
+  await expect(first.ready()).rejects.toThrow('has already been bootstrapped')
+})
+
+test('a member can start late if it has responded to the bootstrap check', async () => {
+  await using cluster = await createStoppedCluster()
+  const [, second, late] = cluster.members as Three
+  await bootstrapWithoutLast(cluster.members as Three)
   await late.restart()
   await expectAllHold([second, late], 'key', DATA)
 })
@@ -71,8 +89,7 @@ test('a member can start after the majority has bootstrapped the cluster', async
 test('a late member does not vote while a member that may have seen it before is down', async () => {
   await using cluster = await createStoppedCluster()
   const [first, second, late] = cluster.members as Three
-  await Promise.all([first.restart(), second.restart()])
-  await putSomewhere([first, second], 'key', 'acknowledged')
+  await bootstrapWithoutLast([first, second, late])
   await Promise.all([first.kill(), second.kill()])
   second.start()
   await logged(late.start(), 'not voting yet')
@@ -90,18 +107,17 @@ test('a member does not bootstrap if a listed peer belongs to another cluster', 
   await expectThreeVoters([single.start(), early, late], new Map())
 })
 
-test('rejects a member with a different cluster token without affecting the cluster', async () => {
+test('a member with a different cluster token is rejected, and delays the bootstrap', async () => {
   await using cluster = await createStoppedCluster()
   const [one, two, outsider] = cluster.members as Three
-  // If the cluster already existed, the outsider would wait without opening a Raft connection.
   await logged(outsider.start({ flags: ['--initial-cluster-token=wrong'] }), 'started member')
-  await Promise.all([one.restart(), two.restart()])
-  await one.client.put('key', 'acknowledged')
-  await one.logged(
-    ({ msg, text }) => msg === 'connection refused' && text.includes('wrong cluster'),
-  )
-  expect(outsider.logText()).not.toContain('ready to serve client requests')
-  await expectAllHold([one, two], 'key', DATA)
+  two.start()
+  await one
+    .start()
+    .logged(({ msg, text }) => msg === 'connection refused' && text.includes('wrong cluster'))
+  expect(one.logText()).not.toContain('ready to serve client requests')
+  await wipe(outsider)
+  await expectThreeVoters([one, two, outsider.start({ flags: [] })], new Map())
 })
 
 test.each([[[]], [['--auto-join']]])(

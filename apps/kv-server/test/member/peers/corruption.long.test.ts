@@ -20,11 +20,14 @@ test('--force-new-cluster creates a single-member cluster that new members can j
   await survivor.client.put('kept', 'yes')
   await Promise.all(cluster.members.map((member) => member.kill()))
   // Only the first start can lose writes, so only it raises the revision.
+  const revisions: number[] = []
   for (let start = 0; start < 2; start++) {
     await survivor.kill()
     await survivor.restart({ flags: ['--force-new-cluster'] })
-    expect((await survivor.client.range('kept')).revision).toBe(1_000_000_002)
+    revisions.push((await survivor.client.range('kept')).revision)
   }
+  expect(revisions[0]).toBeGreaterThan(1e13)
+  expect(revisions[1]).toBe(revisions[0])
   await expectAllHold([survivor], 'kept', new Map([['kept', 'yes']]))
   using admin = adminOf(survivor.address)
   expect((await admin.members()).map(({ name }) => name)).toEqual(['infra1'])

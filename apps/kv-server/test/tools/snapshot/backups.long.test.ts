@@ -50,7 +50,8 @@ function snapshot(args: readonly string[], input: Uint8Array | string = '') {
   return spawnSync(process.execPath, [builtProgram('main'), 'snapshot', ...args], options)
 }
 
-const restore = (path: string) => snapshot(['restore', path, `--data-dir=${target}`])
+const restore = (path: string, ...flags: string[]) =>
+  snapshot(['restore', path, `--data-dir=${target}`, ...flags])
 const flipped = (bytes: Uint8Array, at: number) => bytes.with(at, bytes.at(at)! ^ 1)
 
 describe('snapshot files', () => {
@@ -154,7 +155,7 @@ describe("restoring from a crashed member's data directory", () => {
   }
 
   test.each<[string, string, (dataDir: string) => unknown, RegExp, string]>([
-    ['no corruption', 'level', () => {}, /^restored/, 'abcd'],
+    ['no corruption', 'level', () => {}, /^(?!.*warning)/s, 'abcd'],
     [
       'no log',
       'file',
@@ -203,7 +204,8 @@ describe("restoring from a crashed member's data directory", () => {
       const { status, stdout } = snapshot(['status', dataDir, '-w', 'json'])
       expect(status).toBe(what === 'no corruption' ? 0 : 1)
       expect(JSON.parse(stdout)).toMatchObject({ totalKey: left.length })
-      expect(restore(dataDir)).toMatchObject({ status: 0, stderr: expect.stringMatching(said) })
+      expect(restore(dataDir)).toMatchObject({ status, stderr: expect.stringMatching(said) })
+      if (status !== 0) expect(restore(dataDir, '--skip-hash-check').status).toBe(0)
       expect(await timesIn(dataDir)).toEqual(before)
       await member.restart({ flags: [`--data-dir=${target}`] })
       expect([...(await listTexts(member.client, 'key/'))]).toEqual(

@@ -3,7 +3,7 @@
  * previous flags.
  */
 import { spawnSync } from 'node:child_process'
-import { chown, lstat, mkdir, readdir, readFile, writeFile } from 'node:fs/promises'
+import { chown, lstat, mkdir, readdir, readFile, rm, writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import { isInstalled, until } from '@coracle/tooling-test-support'
 import { afterAll, beforeAll, describe, expect, test } from 'vitest'
@@ -106,6 +106,36 @@ test.each([
 ])('a restore with the flags %j starts at revision %i', (flags, revision) => {
   const dataDir = join(old.directory, `revision${flags.join()}`)
   expect(restore(dataDir, ...flags)).toContain(`revision ${revision}\n`)
+})
+
+test('each restore of a snapshot continues above the revisions of the earlier ones', async () => {
+  await using cluster = await planned(3)
+  const [first] = cluster.members as [TestMember]
+  let highest = 3
+  const save = join(cluster.directory, 'restored.db')
+  const bump = ['--bump-revision=5', '--mark-compacted']
+  for (const [source, ...flags] of [[file], [save], [save], [file, ...bump]] as const) {
+    for (const member of cluster.members) {
+      await member.kill()
+      await rm(restoredOf(member), { recursive: true, force: true })
+      const args = ['restore', source, `--data-dir=${restoredOf(member)}`, ...flags]
+      expect(coracle('snapshot', ...args).status).toBe(0)
+    }
+    // This client does not wait until the member is ready.
+    const early = until('a write succeeds', () => first.client.put('token', '').catch(() => null))
+    const [{ revision }] = await Promise.all([early, start(cluster)])
+    expect(revision).toBeGreaterThan(highest + 100)
+    if (highest === 3) coracle(`--endpoints=${first.address}`, 'snapshot', 'save', save)
+    highest = revision
+  }
+})
+
+test('a majority of the restored members serves', async () => {
+  await using cluster = await planned(3)
+  const members = cluster.members.slice(1)
+  for (const member of members) restore(restoredOf(member))
+  await start({ ...cluster, members })
+  await expectAllHold(members, 'kept/', DATA)
 })
 
 test('--force-new-cluster starts a one-member cluster from a restored snapshot', async () => {

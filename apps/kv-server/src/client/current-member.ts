@@ -1,0 +1,49 @@
+/** Selects the member from which `snapshot save` reads. */
+import { setTimeout as sleep } from 'node:timers/promises'
+import { ClientError, Code, type EtcdClient, etcdClient } from '@coracle/etcd-client'
+import { withEndpoint } from '../base/member-endpoint.ts'
+import type { Context } from './client-command.ts'
+import { describeFailure } from './failure.ts'
+import { warn } from './output.ts'
+
+/** Each endpoint is asked this long before the next, so that their order counts, but a silent one delays little. */
+const HEAD_START_MS = 250
+
+/**
+ * Returns a client of a member that has all acknowledged writes, which the caller must close. If only one
+ * endpoint is given, accepts it without a quorum, because its data may be all that is left.
+ */
+export async function findCurrentMember({ clientOptions }: Context<object>): Promise<EtcdClient> {
+  const endpoints = [clientOptions.endpoints ?? []].flat()
+  const members = endpoints.map((endpoint) => etcdClient(withEndpoint(clientOptions, endpoint)))
+  const found = new AbortController()
+  const { signal } = found
+  let chosen: EtcdClient | undefined
+  const checks = members.map(async (member, at) => {
+    await sleep(at * HEAD_START_MS, null, { signal })
+    // A linearizable read makes a member catch up, and fails on one that is isolated.
+    await member.members.list({ signal })
+    return member
+  })
+  try {
+    return (chosen = await Promise.any(checks))
+  } catch (failures) {
+    const [cause] = (failures as AggregateError).errors
+    if (!lacksQuorum(cause)) throw cause
+    if (members.length > 1)
+      throw new Error(
+        `no endpoint has a quorum, so no snapshot was saved (${describeFailure(cause)}). To save data that may be stale, pass only one endpoint`,
+        { cause: failures },
+      )
+    warn('the member has not confirmed that it has a quorum, so its data may be stale')
+    return (chosen = members[0] as EtcdClient)
+  } finally {
+    found.abort()
+    await Promise.all(members.filter((each) => each !== chosen).map((each) => each.close()))
+  }
+}
+
+function lacksQuorum(error: unknown): boolean {
+  const code = error instanceof ClientError && error.code
+  return code === Code.UNAVAILABLE || code === Code.DEADLINE_EXCEEDED
+}

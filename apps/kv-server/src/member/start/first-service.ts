@@ -1,0 +1,97 @@
+/**
+ * Delays the first service of a cluster while it could lose writes or repeat revisions. A cluster has
+ * served once any member has published itself, so each member waits here before it does that.
+ */
+import { encodeCommand, type KvStateMachine } from '@coracle/kv-state-machine'
+import {
+  awaitEarlierCommands,
+  encodeBump,
+  FROM_ETCD,
+  isUnraised,
+  MIGRATION_RECORDS,
+  ownCommand,
+  raiseRevision,
+} from '@coracle/kv-state-machine/internal'
+import { type Environment, RaftError, type RaftNode } from '@coracle/raft-core'
+import { AbortScope, sleep } from '@coracle/raft-core/internal'
+import type { Log } from '../../base/log/log.ts'
+import type { ServerConfig } from '../config/config.ts'
+import { LOCAL_PEER } from '../flags/clustering.ts'
+import { whenStopped } from '../peers/context.ts'
+import { isRestoredOrigin } from '../peers/origin.ts'
+
+const POLL_MS = 20
+/** The transports' longest delay between two connection attempts. */
+const RECONNECT_MS = 1_000
+
+interface Parts {
+  readonly node: RaftNode
+  readonly stateMachine: KvStateMachine
+  readonly environment: Environment
+  readonly log: Log
+}
+
+export class FirstService {
+  readonly #parts: Parts
+  /**
+   * A sole initial member that has lost its data looks like a new cluster. If its cluster has grown, the
+   * leader's first heartbeat stops it, so it waits for a reconnection and an election.
+   */
+  readonly #listenMs: number
+
+  constructor(config: ServerConfig, parts: Parts) {
+    const { id, membership } = parts.node.status()
+    const isAlone = membership.peers.length === 1 && membership.voters.includes(id)
+    const isLocal = config.member.peerUrls.join() === LOCAL_PEER
+    const mayHaveGrown = isAlone && !isLocal && !isRestoredOrigin(config.origin)
+    this.#parts = parts
+    this.#listenMs = mayHaveGrown ? RECONNECT_MS + config.electionMs : 0
+  }
+
+  /** Whether clients must wait. */
+  get isDelayed(): boolean {
+    const { stateMachine } = this.#parts
+    return (this.#listenMs > 0 || isUnraised(stateMachine)) && stateMachine.members().length === 0
+  }
+
+  /** Resolves when this member may publish itself, when `signal` aborts, or when the node stops. */
+  async wait(signal: AbortSignal): Promise<void> {
+    if (!this.isDelayed) return
+    const { node, stateMachine, environment, log } = this.#parts
+    using scope = new AbortScope(signal, whenStopped(node))
+    const ended = scope.signal
+    const listenedAt = environment.now() + this.#listenMs
+    while (this.isDelayed && (await sleep(environment, POLL_MS, ended)))
+      if (isUnraised(stateMachine)) await this.#raiseIfLeader(ended)
+      else if (environment.now() >= listenedAt) return
+    if (isUnraised(stateMachine) && !ended.aborted)
+      log.warn('did not raise the restored revision, because an older release has served it')
+  }
+
+  /** Members are restored separately and must start from the same state, so only a leader can use its clock. */
+  async #raiseIfLeader(signal: AbortSignal): Promise<void> {
+    const { node, stateMachine, environment, log } = this.#parts
+    const { role, term } = node.status()
+    if (role !== 'leader') return
+    // A command that a later leader received would raise the revision twice.
+    const options = { signal, isWanted: () => node.status().term === term }
+    try {
+      await awaitEarlierCommands(node, options)
+      if (!this.isDelayed) return
+      const from = stateMachine.revision
+      const revision = raiseRevision(from, undefined, environment)
+      const commands = [...encodeBump(revision - from, []), ...encodeKeptRecords(stateMachine, [])]
+      await Promise.all(commands.map((command) => node.propose(command, options)))
+      log.info({ from, revision }, 'raised the restored revision, and discarded the history')
+    } catch (error) {
+      if (!signal.aborted && !(error instanceof RaftError)) throw error
+    }
+  }
+}
+
+/** Raising the revision deletes all records. These commands restore those that still hold, and those of `ids`. */
+export function encodeKeptRecords(state: KvStateMachine, ids: readonly string[]): Uint8Array[] {
+  return [...ids, FROM_ETCD.id, ...Object.values(MIGRATION_RECORDS)]
+    .flatMap((id) => state.member(id) ?? [])
+    .map((request) => ownCommand(encodeCommand({ type: 'publish-member', request })))
+}
