@@ -13,7 +13,7 @@ const PRIVATE = {
   'grpc-server': ['delayed', 'Http2Error', 'waiting'],
   'kv-state-machine': ['dropped', 'KeyList', 'STORED'],
   'raft-core': ['DiscardedSnapshotError', 'named', 'ObsoleteMoveError', 'states'],
-  replica: ['DRAFT', 'Draft', 'NEEDS_COPY', 'TooLarge'],
+  replica: ['DRAFT', 'Draft', 'HOLE', 'NEEDS_COPY', 'TooLarge'],
   simulator: ['DiskCorruption', 'DiskFailure'],
   'storage-file': ['abandonedReaders'],
   'storage-level': ['abandonedReaders'],

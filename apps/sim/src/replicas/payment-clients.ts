@@ -25,6 +25,7 @@ export class PaymentClients {
   readonly #balances = new Map<number, number>()
   readonly #invariants: Invariants<Host<BankReplica>>
   readonly #rejected: number[] = []
+  readonly #acknowledged: PaymentResult[] = []
   #change: string | null = null
   #isStopped = false
 
@@ -90,7 +91,24 @@ export class PaymentClients {
     for (const state of states)
       state?.balances.forEach((...[it, at]) => this.#checkBalance([at, it]))
     const isAgreed = new Set(states.map((state) => JSON.stringify(state))).size === 1
-    return isAgreed ? (states[0]?.ids ?? null) : null
+    const [agreed] = isAgreed ? states : []
+    if (agreed !== undefined) this.#checkAcknowledged(agreed.balances)
+    return agreed?.ids ?? null
+  }
+
+  /**
+   * A repair must keep every result that a caller has received. The exceptions are a nondeterministic
+   * command, and a replay with edited code that no member could correct.
+   */
+  #checkAcknowledged(balances: readonly number[]): void {
+    const wasUnverified = 'event: state-unverified' in this.#world.coverage.counts
+    if (wasUnverified || this.#mistake === 'random command') return
+    const lost = this.#acknowledged.find(([position, balance]) => balances[position] !== balance)
+    if (lost !== undefined)
+      this.#world.violated(
+        'call outcome',
+        `the acknowledged result of payment ${lost[0]} was undone`,
+      )
   }
 
   /** Submits a payment. Resolves with true if the payment was acknowledged. */
@@ -99,7 +117,10 @@ export class PaymentClients {
     const command = random.pick(Object.values(commands)) as (id: number) => Promise<PaymentResult>
     try {
       const paid = await command(id)
-      if (Array.isArray(paid)) this.#checkBalance(paid)
+      if (Array.isArray(paid)) {
+        this.#checkBalance(paid)
+        this.#acknowledged.push(paid)
+      }
     } catch (error) {
       const isTooLarge = error instanceof TypeError && error.message.includes('deposit was applied')
       const code = isTooLarge ? 'result too large' : (error as ReplicaError).code

@@ -1,6 +1,9 @@
 /**
  * `structuredClone` throws for a proxy, and `util.types.isMap` and `isSet` return false. They invoke
  * no trap, so a draft cannot notice them. Replacing them is the only way to keep their results right.
+ *
+ * Repeating the call after the error is not enough, because user code can catch the error. Drafts
+ * that extend Map would satisfy `isMap`, but `Map.prototype.get.call` would silently find them empty.
  */
 import { types } from 'node:util'
 import type { Owner } from './draft.ts'

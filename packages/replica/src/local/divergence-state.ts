@@ -41,6 +41,12 @@ export class DivergenceState {
    */
   needsSnapshot = false
   repairs = 0
+  /** Whether the source of a command or of `onTimer` differs between members. */
+  codeDiffers = false
+  /** Log index of the last entry that ran user code while the members' code differed. */
+  suspectIndex: LogIndex = 0
+  /** Log index of the last consistency check that was decided without a repair of this replica. */
+  #keptIndex: LogIndex = 0
   readonly #settings: Settings
   readonly #alarms: Alarms
 
@@ -57,6 +63,16 @@ export class DivergenceState {
   get doubt(): DistrustReason | undefined {
     const doubt = this.finding?.doubt
     return doubt !== 'contradicted' && this.own?.digest === INVALID ? 'invalid' : doubt
+  }
+
+  /** Notes that user code has changed the state, here or on the member that took a snapshot. */
+  changed(index: LogIndex): void {
+    if (this.codeDiffers && this.#settings.onDivergence !== 'alarm') this.suspectIndex = index
+  }
+
+  /** Whether results that depend on the entry at `suspectIndex` are safe from a repair. */
+  isConfirmed(suspectIndex: LogIndex): boolean {
+    return suspectIndex <= this.#keptIndex
   }
 
   replayed(finding: Finding): void {
@@ -101,7 +117,10 @@ export class DivergenceState {
         `${why}. Fix the code, then start once without onDivergence to repair this replica`,
       )
     this.#alarms.raise('diverged', why)
-    if (onDivergence !== 'heal') return
+    if (onDivergence !== 'heal') {
+      this.#keptIndex = check
+      return
+    }
     this.finding ??= { doubt: 'unverified', why: CAUSES }
     this.sources = [...comparison.digests].filter(([, its]) => its === agreed).map(([id]) => id)
   }
@@ -131,7 +150,8 @@ export class DivergenceState {
     )
   }
 
-  #confirm({ digests, doubts, ruling }: Comparison): void {
+  #confirm({ index, digests, doubts, ruling }: Comparison): void {
+    this.#keptIndex = index
     const trusted = [...digests].filter(([id]) => doubts?.has(id) !== true)
     const hasWitness = trusted.some(([, digest]) => digest === this.own?.digest)
     if (this.finding !== null && !hasWitness) this.#warn(this.finding)

@@ -6,7 +6,7 @@ import { pack } from '../codec/packed.ts'
 import type { Versions } from '../machine.ts'
 import type { Addition, Register } from '../state/entries.ts'
 import { listInitialFields } from '../state/fields.ts'
-import { listPresent, sessionOf } from '../state/sessions.ts'
+import { listEdited, sessionOf } from '../state/sessions.ts'
 import type { ReplicaDeps } from './tasks.ts'
 
 /**
@@ -35,14 +35,12 @@ export function createRegistration(deps: ReplicaDeps, versions: Versions): Regis
  */
 export function warnOfOtherCode({ local, settings }: ReplicaDeps): void {
   const { sessions, version } = local.interpreter.replicated
-  const others = listPresent(sessions).map(({ release }) => release?.code.get(version)?.commands)
-  const names = [...(local.release.code.get(version)?.commands ?? [])]
-    .filter(([name, own]) => others.some((commands) => (commands?.get(name) ?? own) !== own))
-    .map(([name]) => name)
+  const names = listEdited(sessions, version)
   if (names.length === 0) return
   const message =
-    `other members run different code for ${names.join(', ')}: ` +
-    'if it behaves differently, it needs a new version'
+    `other members run different code for ${names.join(', ')}, so ` +
+    'calls wait for a consistency check until all members have the same code. ' +
+    'If it behaves differently, it needs a new version'
   settings.log({ level: 'warn', type: 'code-differs', message })
 }
 

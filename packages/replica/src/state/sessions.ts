@@ -51,6 +51,20 @@ export function listLacking(sessions: Sessions, version: number, name: string): 
   return members
 }
 
+/** Returns the commands, and `onTimer`, whose source differs between members. */
+export function listEdited(sessions: Sessions, version: number): readonly string[] {
+  const first = new Map<string, string>()
+  const edited = new Set<string>()
+  const all = listPresent(sessions).flatMap(({ release }) => release?.code.get(version) ?? [])
+  for (const { commands, onTimer } of all) {
+    if (onTimer !== all[0]?.onTimer) edited.add('onTimer')
+    for (const [name, source] of commands)
+      if (!first.has(name)) first.set(name, source)
+      else if (first.get(name) !== source) edited.add(name)
+  }
+  return [...edited]
+}
+
 /** Whether a member's code for the given state machine version requests atomic commands. */
 export function wantsAtomicity(release: Release | undefined, version: number): boolean {
   return release?.code.get(version)?.isAtomic === true
