@@ -280,7 +280,7 @@ test('snapshot save skips a member without a quorum, unless it is the only endpo
     run(
       'save',
       file,
-      `--endpoints=${members.map(({ address }) => address)}`,
+      `--endpoints=${members.map(({ address }) => address).join()}`,
       '--command-timeout=2s',
     )
   const revision = (): number => JSON.parse(run('status', file, '-w', 'json').stdout).revision

@@ -244,6 +244,14 @@ test('a member that requires authentication does not join an open cluster', asyn
     expect((await first.client.members.list()).members).toEqual(members.members)
   }
 
+  // A member that has joined without the password checks the cluster, and exits if it is removed.
+  await last.restart({ flags: ['--auto-join'] })
+  await last.kill()
+  await expect(last.restart(joining)).rejects.toThrow(DISABLED)
+  const { memberId } = await readIdentity(last.plan.dataDir)
+  await eventually(() => coracle(endpoint, 'member', 'remove', memberId))
+  await logged(last.start(joining), 'permanently removed')
+
   await wipe(last)
   await first.client.put('key', 'value')
   coracle(endpoint, 'user', 'add', `root:${PASSWORD}`)
