@@ -11,7 +11,7 @@ const PRIVATE = {
   'etcd-api': ['FieldError', 'JsonError', 'LongResponse'],
   'etcd-client': ['idleWatches', 'trusted'],
   'grpc-server': ['delayed', 'Http2Error', 'waiting'],
-  'kv-state-machine': ['dropped', 'KeyList', 'STORED'],
+  'kv-state-machine': ['dropped', 'guards', 'KeyList', 'STORED'],
   'raft-core': ['DiscardedSnapshotError', 'named', 'ObsoleteMoveError', 'states'],
   replica: ['DRAFT', 'Draft', 'HOLE', 'NEEDS_COPY', 'TooLarge'],
   simulator: ['DiskCorruption', 'DiskFailure'],

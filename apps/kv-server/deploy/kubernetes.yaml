@@ -1,5 +1,5 @@
 # Rendered by helm from the chart in this directory, whose files have the SHA-256
-# 2f9c5085248773fbd1686447d1134ba2036bd401a5473738f6be5a76f036a3da
+# 9fa5cf1bc12862212b9e895bc4fe3d658d119fb59a241c12699b0b093d7e6084
 ---
 # Source: coracle/templates/disruption-budget.yaml
 # Node drains may evict only one member at a time.

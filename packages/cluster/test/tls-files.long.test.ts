@@ -72,6 +72,7 @@ test.each<[string, (pem: string) => Buffer]>([
 test.each<[string, Buffer, string]>([
   ['after a space', Buffer.from(` ${NEW.ca}`), NEW.ca],
   ['in UTF-16', Buffer.from(NEW.ca.replaceAll('\n', '\r\n'), 'utf16le'), NEW.ca],
+  ['after a comment', Buffer.from(`# Begin with -----BEGIN CERTIFICATE-----\n${NEW.ca}`), NEW.ca],
   ['as a comment', Buffer.from(NEW.ca.replaceAll(/^/gm, '# ')), ''],
 ])('reads a CA that was appended %s', async (_, appended, expected) => {
   const files = createFiles()

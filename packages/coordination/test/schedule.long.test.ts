@@ -81,12 +81,19 @@ test.each([
   const { run, runs, reported } = await start(periodMs)
   run({}, ({ tick }) => +tick === periodMs && fail())
   const isDropped = (): boolean => reported.some((message) => message.includes('was dropped'))
-  await sleep(periodMs + retriedMs - 60_000)
+  await sleep(periodMs + retriedMs - 70_000)
   expect(isDropped()).toBe(false)
   await sleep(130_000)
   expect(isDropped()).toBe(true)
   // The delay has reached a minute.
   expect(runs.length).toBeLessThan(retriedMs / 60_000 + 10)
+})
+
+test('an extra attempt does not make a schedule miss the next tick', async () => {
+  const { run, runs } = await start(38 * 60_000)
+  run({ missed: 'skip' }, ({ tick }) => +tick === 38 * 60_000 && sleep(7 * 60_000).then(fail))
+  await sleep(77 * 60_000)
+  expect(runs.slice(4)).toEqual(['1.5', '2.1'])
 })
 
 test('a shutdown interrupts the backoff, and leaves the run to the next leader', async () => {

@@ -16,9 +16,18 @@ test.for<[string, (etcd: EtcdClient) => Promise<unknown>]>([
   await expect(call(scripted().etcd)).rejects.toThrow(`${name} must be`)
 })
 
-test.for(['limit', 'maxModRevision'])('delete rejects the read option %s', async (name) => {
-  await expect(scripted().etcd.delete({ prefix: 'a' }, { [name]: 1 })).rejects.toThrow(TypeError)
+test('an empty end of a range is rejected', async () => {
+  await expect(scripted().etcd.delete({ from: 'a', to: '' })).rejects.toThrow('must not be empty')
 })
+
+test.for(['limit', 'after', 'revision', 'maxModRevision'])(
+  'delete rejects the read option %s',
+  async (name) => {
+    const { etcd } = scripted()
+    await expect(etcd.delete({ prefix: 'a', [name]: 1 })).rejects.toThrow(TypeError)
+    await expect(etcd.delete({ prefix: 'a' }, { [name]: 1 })).rejects.toThrow(TypeError)
+  },
+)
 
 test('an undefined or empty namespace is rejected', () => {
   expect(() => etcdClient({ namespace: '' })).toThrow('namespace must not be empty')

@@ -1,9 +1,15 @@
-/** Selects the member from which `snapshot save` reads. */
+/** Selects the member from which a command saves a snapshot. */
 import { setTimeout as sleep } from 'node:timers/promises'
-import { ClientError, Code, type EtcdClient, etcdClient } from '@coracle/etcd-client'
+import {
+  ClientError,
+  Code,
+  type EtcdClient,
+  type EtcdClientOptions,
+  etcdClient,
+} from '@coracle/etcd-client'
+import { notSupportedForLearner } from '@coracle/etcd-protocol/errors'
 import { withEndpoint } from '../base/member-endpoint.ts'
-import type { Context } from './client-command.ts'
-import { describeFailure } from './failure.ts'
+import { isEtcdError } from './failure.ts'
 import { warn } from './output.ts'
 
 /** Each endpoint is asked this long before the next, so that their order counts, but a silent one delays little. */
@@ -13,7 +19,7 @@ const HEAD_START_MS = 250
  * Returns a client of a member that has all acknowledged writes, which the caller must close. If only one
  * endpoint is given, accepts it without a quorum, because its data may be all that is left.
  */
-export async function findCurrentMember({ clientOptions }: Context<object>): Promise<EtcdClient> {
+export async function findCurrentMember(clientOptions: EtcdClientOptions): Promise<EtcdClient> {
   const endpoints = [clientOptions.endpoints ?? []].flat()
   const members = endpoints.map((endpoint) => etcdClient(withEndpoint(clientOptions, endpoint)))
   const found = new AbortController()
@@ -28,11 +34,14 @@ export async function findCurrentMember({ clientOptions }: Context<object>): Pro
   try {
     return (chosen = await Promise.any(checks))
   } catch (failures) {
-    const [cause] = (failures as AggregateError).errors
-    if (!lacksQuorum(cause)) throw cause
+    const errors: readonly Error[] = (failures as AggregateError).errors
+    const reached = errors.filter((error) => !isUnreachable(error))
+    const other = reached.length === 0 ? errors[0] : reached.find((error) => !mayBeStale(error))
+    if (other !== undefined) throw other
     if (members.length > 1)
       throw new Error(
-        `no endpoint has a quorum, so no snapshot was saved (${describeFailure(cause)}). To save data that may be stale, pass only one endpoint`,
+        `no endpoint has a quorum, so no snapshot was saved (${reached[0]?.message}). ` +
+          'To save data that may be stale, pass only one endpoint. A login with a password always needs a quorum',
         { cause: failures },
       )
     warn('the member has not confirmed that it has a quorum, so its data may be stale')
@@ -43,7 +52,17 @@ export async function findCurrentMember({ clientOptions }: Context<object>): Pro
   }
 }
 
-function lacksQuorum(error: unknown): boolean {
-  const code = error instanceof ClientError && error.code
+function isUnreachable(error: unknown): boolean {
+  return error instanceof ClientError && error.endpoint === undefined && isTemporary(error)
+}
+
+function mayBeStale(error: unknown): boolean {
+  return (
+    isEtcdError(error, notSupportedForLearner) ||
+    (error instanceof ClientError && isTemporary(error))
+  )
+}
+
+function isTemporary({ code }: ClientError): boolean {
   return code === Code.UNAVAILABLE || code === Code.DEADLINE_EXCEEDED
 }

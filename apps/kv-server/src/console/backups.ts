@@ -10,7 +10,7 @@ import { verifySnapshot } from '@coracle/etcd-client/internal'
 import { toSafeInteger } from '@coracle/etcd-protocol'
 import type { SnapshotResponse } from '@coracle/etcd-protocol/wire'
 import { sendError, type Response } from './http.ts'
-import { ConsoleError } from './operations/failure.ts'
+import { ConsoleError, toFailure } from './operations/failure.ts'
 import type { Caller } from './operations/operation.ts'
 
 const SNAPSHOT = 'etcdserverpb.Maintenance/Snapshot'
@@ -27,6 +27,14 @@ export class Backups {
 
   /** Starts a snapshot and reads the first chunk, so that the UI can display early errors. */
   async start({ etcd, options }: Caller): Promise<{ url: string }> {
+    // A linearizable read makes the member catch up, and fails on one that is isolated.
+    await etcd.members.list(options).catch((error: unknown) => {
+      if (toFailure(error).reason !== 'unavailable') throw error
+      throw new ConsoleError(
+        'unavailable',
+        'The member has no quorum, so its data may be stale. To save it anyway, run `coracle snapshot save` with only its endpoint.',
+      )
+    })
     const stop = new AbortController()
     const snapshot = etcd.raw.stream(SNAPSHOT, {}, { ...options, signal: stop.signal })
     const chunks = snapshot[Symbol.asyncIterator]()

@@ -4,10 +4,10 @@ import { createHash } from 'node:crypto'
 import { mkdtemp, readFile, rm, writeFile } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
-import { etcdClient } from '@coracle/etcd-client'
 import { flagsOf, planCluster } from '@coracle/tooling-processes'
 import { concurrently, isInstalled, until } from '@coracle/tooling-test-support'
 import { Etcd3 } from 'etcd3'
+import { ClientError, etcdClient } from '@coracle/etcd-client'
 import { afterAll, afterEach, beforeAll, beforeEach, describe, expect, test } from 'vitest'
 import { adminOf } from '../support/admin.ts'
 import { fetchMemberId } from '../support/direct-client.ts'
@@ -292,4 +292,6 @@ test('snapshot save skips a member without a quorum, unless it is the only endpo
   expect(save(isolated)).toMatchObject({ status: 0, stderr: expect.stringContaining('stale') })
   expect(save(isolated, member(1)).status).toBe(0)
   expect(revision()).toBeGreaterThanOrEqual(written.revision)
+  await using client = etcdClient({ endpoints: [isolated.address, gone.address], timeoutMs: 500 })
+  await expect(client.snapshot()[Symbol.asyncIterator]().next()).rejects.toThrow(ClientError)
 })

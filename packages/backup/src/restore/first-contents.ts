@@ -1,7 +1,8 @@
 /** Converts a backed-up state into the initial state of a restored cluster. */
 import { BACKUP_KEYS, type BackupStatus } from '@coracle/etcd-protocol/internal'
 import type { KvContents } from '@coracle/kv-state-machine'
-import { MIN_CLOCK_COUNTER } from '@coracle/kv-state-machine/internal'
+import { MIN_CLOCK_COUNTER, revisionByClock } from '@coracle/kv-state-machine/internal'
+import type { Clock } from '../base/clock.ts'
 import type { Moment } from '../base/error.ts'
 
 const BILLION = 1_000_000_000
@@ -23,11 +24,8 @@ function skipTo(revision: number, saved: KvContents): KvContents {
 }
 
 /**
- * Returns the starting revision for a restored cluster. It is at least one billion above the last
- * archived revision, to allow for writes that were never backed up.
- *
- * The result depends only on the archive. Members are restored separately, and must all compute the
- * same revision.
+ * Returns a revision at least one billion above the archive's `highest`, to allow for writes that were never backed up.
+ * It depends only on the archive, because members are restored separately, and must all compute the same revision.
  */
 export function findSafeRevision(highest: number): number {
   return (Math.ceil(highest / BILLION) + 1) * BILLION
@@ -40,6 +38,12 @@ export function findSafeRevision(highest: number): number {
 export function findLeastRevision(highest: number, safe: number): number {
   // `markRestored` adds one revision, and only a higher one discards the history.
   return highest >= MIN_CLOCK_COUNTER ? highest + 2 : safe
+}
+
+/** Returns the revision of an exported snapshot. `etcdutl` does not raise it, so it must be safe by itself. */
+export function findExportedRevision(highest: number, clock: Clock): number {
+  const byClock = revisionByClock(highest, clock)
+  return highest >= MIN_CLOCK_COUNTER && byClock > highest + 1 ? byClock : findSafeRevision(highest)
 }
 
 /**

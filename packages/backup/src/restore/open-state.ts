@@ -19,6 +19,7 @@ import {
 import { dropCompacted } from './compact.ts'
 import { catchFileError, type Full, readFull, type Reader } from './files.ts'
 import {
+  findExportedRevision,
   findLeastRevision,
   findSafeRevision,
   markRestored,
@@ -36,7 +37,7 @@ export interface BumpOptions {
    * to keep the revision and its history.
    *
    * By default, the new revision is at least one billion higher than any archived revision, so that
-   * fencing tokens never decrease.
+   * fencing tokens never decrease. If an earlier restore has raised the revision to the clock, it is the clock's.
    */
   readonly bumpRevision?: number | undefined
 }
@@ -70,8 +71,8 @@ export interface BackupState extends AsyncDisposable {
    */
   readonly presumedEnded?: readonly string[]
   /**
-   * Returns the initial state for a new cluster. Deterministic for a given archive and options.
-   * Throws like `snapshot`. Pass `isLeast` if the revision is then raised to the clock.
+   * Returns the initial state for a new cluster. Throws like `snapshot`. Pass `isLeast` if the
+   * revision is then raised to the clock. The result then depends only on the archive and the options.
    *
    * @internal
    */
@@ -258,6 +259,7 @@ function toState(
   const { full, built, warnings, uncovered, highest } = parts
   const { contents, replay } = built
   const moment = toMoment({ ...full.file, revision: replay.revision, time: replay.time })
+  const exported = findExportedRevision(highest, clock)
   const toFirst = (options: BumpOptions = {}, { isLeast = false } = {}): KvContents => {
     checkObject('options', options)
     if (uncovered.length > 0)
@@ -268,8 +270,7 @@ function toState(
       )
     const { bumpRevision } = options
     const marked = markRestored(contents, moment, full.header.origin.lineage)
-    const safe = findSafeRevision(highest)
-    const byDefault = isLeast ? findLeastRevision(highest, safe) : safe
+    const byDefault = isLeast ? findLeastRevision(highest, findSafeRevision(highest)) : exported
     if (bumpRevision === undefined) return dropCompacted(toFirstContents(marked, byDefault))
     checkInteger('bumpRevision', bumpRevision)
     checkInteger('the bumped revision', marked.revision + bumpRevision)

@@ -11,9 +11,9 @@ export interface PemBlock {
   readonly isEncrypted: boolean
 }
 
-/** A block that follows `#` has been commented out. */
-const BLOCK =
-  /(?<!#[ \t]*)-----BEGIN ([A-Z0-9 ]+)-----([\s\S]*?)(-----END \1-----|(?=-----BEGIN )|$)/g
+const BLOCK = /-----BEGIN ([A-Z0-9 ]+)-----([\s\S]*?)(-----END \1-----|(?=-----BEGIN )|$)/g
+/** A line that starts with `#`, possibly after spaces or a byte order mark. */
+const COMMENT = /^[^!-~\n]*#.*/gm
 /** Matches the headers in legacy keys. */
 const HEADERS = /^\s*(?:[ \t]*[\w-]+:.*\n)+/
 
@@ -21,7 +21,7 @@ const HEADERS = /^\s*(?:[ \t]*[\w-]+:.*\n)+/
 export function readPem(bytes: Uint8Array): PemBlock[] {
   // A block is ASCII, so this also reads UTF-16, even if it was appended to a file in another encoding.
   const ascii = Buffer.from(bytes).toString('latin1').replaceAll('\0', '')
-  return [...ascii.replaceAll(/\r\n?/g, '\n').matchAll(BLOCK)].map(
+  return [...ascii.replaceAll(/\r\n?/g, '\n').replaceAll(COMMENT, '').matchAll(BLOCK)].map(
     ([, label = '', body = '', end]) => {
       const der = Buffer.from(end === '' ? '' : body.replace(HEADERS, ''), 'base64')
       const headers = HEADERS.exec(body)?.[0].match(/\S.*/g) ?? []

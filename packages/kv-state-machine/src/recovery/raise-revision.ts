@@ -38,7 +38,7 @@ export function raiseRevision(
  * restored this cluster since that date, this function also uses the faster rate, to avoid reusing
  * revisions.
  */
-export function revisionByClock(last: number, environment: Environment): number {
+export function revisionByClock(last: number, environment: Pick<Environment, 'timeOfDay'>): number {
   const nowMs = environment.timeOfDay?.() ?? 0
   const slowMs = Math.max(0, nowMs - SLOWDOWN_MS)
   const slow = counterAt(nowMs - slowMs) + Math.floor(slowMs * SLOW_COUNTS_PER_MS)

@@ -36,12 +36,20 @@ interface Parts {
 type TimeoutCode = 'PROPOSAL_DROPPED' | 'UNAVAILABLE'
 
 const POLL_MS = 20
+/** A store and an etcd server on one node share a guard, or each would add the amount. */
+const guards = new WeakMap<RaftNode<KvResult>, Promise<GuardedCalls>>()
 
 /**
  * Returns the functions with which the store writes and reads. If the node is the only member, the
  * revision is raised before this resolves. Otherwise that needs a quorum, for which a start must not wait.
  */
-export async function guardRevisions(parts: Parts, waiting: Waiting): Promise<GuardedCalls> {
+export function guardRevisions(parts: Parts, waiting: Waiting): Promise<GuardedCalls> {
+  const calls = guards.get(parts.node) ?? startGuard(parts, waiting)
+  guards.set(parts.node, calls)
+  return calls
+}
+
+async function startGuard(parts: Parts, waiting: Waiting): Promise<GuardedCalls> {
   const { node, stateMachine } = parts
   if (!hasTermJumped(stateMachine, node.status().term))
     return {

@@ -1,6 +1,6 @@
 /** Detects a cluster that is open although the member is configured to require a password. */
 import type { KvStateMachine } from '@coracle/kv-state-machine'
-import { isUnraised } from '@coracle/kv-state-machine/internal'
+import { awaitEarlierCommands } from '@coracle/kv-state-machine/internal'
 import type { RaftNode } from '@coracle/raft-core'
 import { awaitReplay } from '@coracle/raft-core/internal'
 import type { Log } from '../../base/log/log.ts'
@@ -9,7 +9,7 @@ import { DirectoryError } from '../data-dir/identity.ts'
 import { INITIAL_INDEX } from '../peers/bootstrap-gate.ts'
 import { isPasswordOrigin } from '../peers/origin.ts'
 import { toStopError } from './lifecycle.ts'
-import { publishMember, toMemberAttributes } from './publish.ts'
+import { retryUntilApplied } from './publish.ts'
 
 interface Parts {
   readonly node: RaftNode
@@ -49,10 +49,9 @@ export function findAuthFailure(config: ServerConfig, { auth }: KvStateMachine):
 async function catchUp(config: ServerConfig, parts: Parts): Promise<void> {
   const { node, log, signal = new AbortController().signal } = parts
   // A cluster that is still bootstrapping has no entries, and may never reach a quorum.
-  const isNew = config.isNewCluster || isUnraised(parts.stateMachine)
-  if (isNew && node.status().lastIndex <= INITIAL_INDEX) return
+  if (config.isNewCluster && node.status().lastIndex <= INITIAL_INDEX) return
   log.info('waiting for a quorum, to check that authentication is enabled')
-  if (await publishMember(node, toMemberAttributes(config), { signal })) return
+  if (await retryUntilApplied(() => awaitEarlierCommands(node, { signal }), signal)) return
   signal.throwIfAborted()
   throw toStopError((await node.stopped) ?? new Error('the Raft node stopped during startup'))
 }

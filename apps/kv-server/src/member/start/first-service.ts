@@ -38,12 +38,14 @@ export class FirstService {
    * leader's first heartbeat stops it, so it waits for a reconnection and an election.
    */
   readonly #listenMs: number
+  readonly #isRestored: boolean
 
   constructor(config: ServerConfig, parts: Parts) {
     const { id, membership } = parts.node.status()
     const isAlone = membership.peers.length === 1 && membership.voters.includes(id)
     const isLocal = config.member.peerUrls.join() === LOCAL_PEER
-    const mayHaveGrown = isAlone && !isLocal && !isRestoredOrigin(config.origin)
+    this.#isRestored = isRestoredOrigin(config.origin)
+    const mayHaveGrown = isAlone && !isLocal && !this.#isRestored
     this.#parts = parts
     this.#listenMs = mayHaveGrown ? RECONNECT_MS + config.electionMs : 0
   }
@@ -56,11 +58,14 @@ export class FirstService {
 
   /** Resolves when this member may publish itself, when `signal` aborts, or when the node stops. */
   async wait(signal: AbortSignal): Promise<void> {
-    if (!this.isDelayed) return
     const { node, stateMachine, environment, log } = this.#parts
+    // Until it has the restored data, an empty member cannot tell whether the raise would delete its record.
+    const lacksData = (): boolean => this.#isRestored && node.status().appliedIndex === 0
+    if (!this.isDelayed && !lacksData()) return
     using scope = new AbortScope(signal, whenStopped(node))
     const ended = scope.signal
     const listenedAt = environment.now() + this.#listenMs
+    while (lacksData()) if (!(await sleep(environment, POLL_MS, ended))) return
     while (this.isDelayed && (await sleep(environment, POLL_MS, ended)))
       if (isUnraised(stateMachine)) await this.#raiseIfLeader(ended)
       else if (environment.now() >= listenedAt) return

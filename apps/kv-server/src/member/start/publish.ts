@@ -47,9 +47,17 @@ export async function publishMember(
   { signal }: { readonly signal: AbortSignal },
 ): Promise<boolean> {
   const command = encodeCommand({ type: 'publish-member', request: attributes })
+  return await retryUntilApplied(() => node.propose(command, { signal }), signal)
+}
+
+/** Repeats an idempotent proposal. Returns false if the signal aborts or the node stops first. */
+export async function retryUntilApplied(
+  propose: () => Promise<unknown>,
+  signal: AbortSignal,
+): Promise<boolean> {
   while (!signal.aborted) {
     try {
-      await node.propose(command, { signal })
+      await propose()
       return true
     } catch (error) {
       if (signal.aborted) break

@@ -37,7 +37,7 @@ export function logEvents(log: Log): Trace {
       case 'peer-is-foreign':
         log.error(
           { 'peer-id': event.peer },
-          'peer belongs to another cluster; restart it with an empty data directory',
+          'peer belongs to another cluster; find out which side has the data that you need, and restart the other with an empty data directory',
         )
         return
       case 'leader-stalled':

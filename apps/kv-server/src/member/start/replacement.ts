@@ -71,7 +71,7 @@ export function howToRepair({ dataDir }: Pick<FailedMember, 'dataDir'>): string 
 function howToRestore({ dataDir }: Pick<FailedMember, 'dataDir'>): string {
   return (
     'If there is no other member, restore a snapshot with `coracle snapshot restore`, or the intact data in ' +
-    `this directory with \`coracle snapshot restore ${quoted(dataDir)} --data-dir NEW_DIR\``
+    `this directory with \`coracle snapshot restore ${quoted(dataDir)} --data-dir NEW_DIR --skip-hash-check\``
   )
 }
 

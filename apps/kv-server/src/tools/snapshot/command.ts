@@ -186,7 +186,7 @@ async function printStatus(path: string, { writeOut, skipHashCheck }: StatusFlag
   for (const each of damage) warn(each)
   if (damage.length > 0)
     throw new OperatorError(
-      `${path} is corrupted; \`coracle snapshot restore\` restores the intact data`,
+      `${path} is corrupted; \`coracle snapshot restore --skip-hash-check\` restores the intact data`,
     )
 }
 

@@ -1,6 +1,6 @@
 /** Reads a stopped member's Raft log to recover writes acknowledged since the last checkpoint. */
 import { chmod, constants, copyFile, mkdir } from 'node:fs/promises'
-import { join } from 'node:path'
+import { join, resolve } from 'node:path'
 import type { SalvagedLog } from '@coracle/kv-state-machine'
 import {
   type Entry,
@@ -51,7 +51,7 @@ export async function openStoppedLog(dataDir: string, scratch: Scratch): Promise
       throw error
     return {
       ...disposable,
-      damage: withoutAdvice(error).replaceAll(to, from),
+      damage: withoutAdvice(error).replaceAll(resolve(to), resolve(from)),
       lastEntry: null,
       stored: null,
       snapshot: null,

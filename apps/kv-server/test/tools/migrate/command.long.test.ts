@@ -136,6 +136,20 @@ test.each(['Coracle', ...(isInstalled('etcd') ? ['etcd'] : [])])(
   },
 )
 
+test('a password that has changed only at the source blocks the cutover', async () => {
+  await using old = await coracle()
+  for (const name of ['root', 'ann']) await old.client.users.add({ name, password: 'secret' })
+  await old.client.users.grantRole({ user: 'root', role: 'root' })
+  await old.client.auth.enable()
+  await using next = await coracle(old, '--follow')
+  const changed = { name: 'ann', password: 'new' }
+  await old.client.users.changePassword(changed)
+  const flags = [`--from=${old.address}`, `--to=${next.address}`, '--switch']
+  await expect(migrate(...flags)).rejects.toThrow('a password may differ')
+  await next.client.users.changePassword(changed)
+  expect((await migrate(...flags)).stderr).toContain('Clients use these endpoints')
+})
+
 test('removes the new data directory if copying the cluster fails', async () => {
   const [port] = await freePorts(1)
   await expect(

@@ -208,28 +208,35 @@ describe('a simple token', () => {
     expect(await outcomeOf(put(tokens.ann))).toEqual(BAD_TOKEN)
   })
 
-  test('a Lock call that outlasts its token leaves no key', async () => {
-    const time = stagedTime()
-    const environment = { ...systemAuthEnvironment(), timeOfDay: () => time.now() }
-    const { tokens, stateMachine } = await start({
-      environment: time,
-      auth: { ...FAST, tokenTtlMs: 1_000, environment },
-    })
-    const call = (method: string, request: object, token: string) =>
-      server.client.call(method, request, { metadata: { token } })
-    const countKeys = () => stateMachine.range({ key: text('k/'), rangeEnd: text('k0') })
-    for (const ID of [1, 2]) await call('Lease/LeaseGrant', { ID, TTL: 600 }, tokens.root)
-    const held = await call('Lock/Lock', { name: text('k'), lease: 1 }, tokens.root)
-    const waiting = outcomeOf(call('Lock/Lock', { name: text('k'), lease: 2 }, tokens.ann))
-    await expect.poll(countKeys).toMatchObject({ count: 2 })
-    for (const _ of [1, 2]) {
-      await put(tokens.root)
-      time.advance(900)
-    }
-    await call('Lock/Unlock', { key: text(String(held['key'])) }, tokens.root)
-    expect(await waiting).toEqual(BAD_TOKEN)
-    expect(countKeys()).toMatchObject({ count: 0 })
-  })
+  test.each([false, true])(
+    'a Lock call that outlasts its token leaves only a shared key (%s)',
+    async (isShared) => {
+      const time = stagedTime()
+      const environment = { ...systemAuthEnvironment(), timeOfDay: () => time.now() }
+      const { tokens, stateMachine } = await start({
+        environment: time,
+        auth: { ...FAST, tokenTtlMs: 1_000, environment },
+      })
+      const call = (method: string, request: object, token: string) =>
+        server.client.call(method, request, { metadata: { token } })
+      const countKeys = () => stateMachine.range({ key: text('k/'), rangeEnd: text('k0') })
+      for (const ID of [1, 2]) await call('Lease/LeaseGrant', { ID, TTL: 600 }, tokens.root)
+      const held = await call('Lock/Lock', { name: text('k'), lease: 1 }, tokens.root)
+      const waiting = outcomeOf(call('Lock/Lock', { name: text('k'), lease: 2 }, tokens.ann))
+      await expect.poll(countKeys).toMatchObject({ count: 2 })
+      const { revision } = stateMachine
+      const sharing = isShared && call('Lock/Lock', { name: text('k'), lease: 2 }, tokens.root)
+      await expect.poll(() => stateMachine.revision).toBe(revision + Number(isShared))
+      for (const _ of [1, 2]) {
+        await put(tokens.root)
+        time.advance(900)
+      }
+      await call('Lock/Unlock', { key: text(String(held['key'])) }, tokens.root)
+      expect(await waiting).toEqual(BAD_TOKEN)
+      await sharing
+      expect(countKeys()).toMatchObject({ count: Number(isShared) })
+    },
+  )
 
   test('a token is revoked when its user is deleted or changes password', async () => {
     const { tokens, manage } = await start()

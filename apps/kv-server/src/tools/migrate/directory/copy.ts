@@ -1,8 +1,8 @@
 /** Creates a member's data directory from a running cluster. */
 import { open } from 'node:fs/promises'
-import { etcdClient } from '@coracle/etcd-client'
 import { toSafeInteger } from '@coracle/etcd-protocol'
 import { progressBar } from '../../../base/terminal/status-line.ts'
+import { findCurrentMember } from '../../../client/current-member.ts'
 import { type MemberFlags, resolveNewMember } from '../../snapshot/member-flags.ts'
 import { restoreSnapshot } from '../../snapshot/restore.ts'
 import type { Access } from '../operator/access.ts'
@@ -23,7 +23,7 @@ Start the member, then run \`coracle migrate --from ... --to ...\` to replicate 
 }
 
 async function saveSnapshot(from: Access, path: string): Promise<void> {
-  await using client = etcdClient({ ...from, waitForReady: false })
+  await using client = await findCurrentMember({ ...from, waitForReady: false })
   await using file = await open(path, 'w', 0o600)
   using bar = progressBar(process.stderr)
   let count: ((bytes: number) => void) | null = null

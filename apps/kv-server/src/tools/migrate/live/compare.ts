@@ -4,7 +4,7 @@ import { ANY_KEY, fetchRevision, fetchUsers, nullIf } from '@coracle/backup/inte
 import { ClientError, Code } from '@coracle/etcd-client'
 import { toBigInt } from '@coracle/etcd-protocol'
 import { authNotEnabled, compacted } from '@coracle/etcd-protocol/errors'
-import type { KeyValue } from '@coracle/etcd-protocol/wire'
+import type { AuthStatusResponse, KeyValue } from '@coracle/etcd-protocol/wire'
 import { MigrationError, START_AGAIN } from '../operator/error.ts'
 import { type Cluster, keyAfter } from './cluster.ts'
 
@@ -25,16 +25,33 @@ export async function compareUsers({ source, target }: Sides): Promise<void> {
     throw new MigrationError(
       `users and roles differ: ${changed.join(', ')}. Make the same changes at the new cluster`,
     )
-  if ((await hasAuth(source)) && !(await hasAuth(target)))
+  if (!(await hasAuth(source))) return
+  if (!(await hasAuth(target)))
     throw new MigrationError(
       'authentication is enabled at the old cluster, but not at the new one. Run `auth enable` at the new cluster',
     )
+  await comparePasswords({ source, target })
 }
 
-async function hasAuth({ client: { raw } }: Cluster): Promise<boolean> {
-  const status = await raw
-    .call('etcdserverpb.Auth/AuthStatus', {})
-    .catch(nullIf(Code.UNIMPLEMENTED))
+/** The API does not reveal passwords, but each change increments the auth revision. */
+async function comparePasswords({ source, target }: Sides): Promise<void> {
+  const [old, copied] = await Promise.all([fetchAuthStatus(source), fetchAuthStatus(target)])
+  if (old === null || copied === null) return
+  const missing = toBigInt(old.authRevision) - toBigInt(copied.authRevision)
+  if (missing > 0n)
+    throw new MigrationError(
+      `the old cluster has had ${missing} more changes to users and roles than the new one, so a password may differ. ` +
+        'Set the changed passwords at the new cluster with `user passwd`. If changes were repeated or undone, set any password again until this check passes',
+    )
+}
+
+function fetchAuthStatus({ client: { raw } }: Cluster): Promise<AuthStatusResponse | null> {
+  return raw.call('etcdserverpb.Auth/AuthStatus', {}).catch(nullIf(Code.UNIMPLEMENTED))
+}
+
+async function hasAuth(cluster: Cluster): Promise<boolean> {
+  const { raw } = cluster.client
+  const status = await fetchAuthStatus(cluster)
   if (status !== null) return status.enabled
   // etcd 3.4 lacks that call, and reveals the setting only by its reason for rejecting a login.
   try {
