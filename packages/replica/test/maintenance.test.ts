@@ -160,7 +160,7 @@ test('a diverged leader does not fire timers', async () => {
   local.divergence.replayed({ doubt: 'contradicted', why: 'onTimer has changed' })
   for (let ticks = 0; ticks < 50; ticks++) await tick(100)
   expect(isRunning()).toBe(true)
-  local.divergence.finding = null
+  local.divergence.repaired()
   local.divergence.needsSnapshot = false
   await tick(100)
   expect(isRunning()).toBe(false)

@@ -2,27 +2,33 @@ import type { LogIndex, NodeId } from '@coracle/raft-core'
 import { ReplicaError } from '../errors.ts'
 import type { Settings } from '../options.ts'
 import {
+  type CheckHash,
   type Comparison,
   type DistrustReason,
   findAgreed,
   INVALID,
   checkResultFor,
+  type Unconfirmed,
 } from '../state/comparison.ts'
 import type { Alarms } from './alarms.ts'
 import type { Finding } from './replay-rules.ts'
 
 const CAUSES =
   'a command is not deterministic, stores a module-level object, or differs between members'
+const REJECTED: Finding = {
+  doubt: 'unverified',
+  why: 'the members ran different code, and an earlier consistency check chose another state',
+}
 
 /**
  * Tracks whether this replica's state has diverged from the rest of the cluster. A replica that may
  * have diverged stops serving requests until its state is verified or repaired.
  */
 export class DivergenceState {
-  /** Why the state may have diverged, or null if no divergence is suspected. */
-  finding: Finding | null = null
+  /** Whether the state lost a consistency check. Callers may have received the winner's results. */
+  isRejected = false
   /** The log index of the latest consistency check, and this replica's state hash at that index. */
-  own: { readonly check: LogIndex; readonly digest: string } | null = null
+  own: CheckHash | null = null
   /** Whether any consistency check has completed since startup. */
   wasCompared = false
   /**
@@ -47,6 +53,9 @@ export class DivergenceState {
   suspectIndex: LogIndex = 0
   /** Log index of the last consistency check that was decided without a repair of this replica. */
   #keptIndex: LogIndex = 0
+  /** Like `own`, but also from a snapshot, log replay or a repair, and therefore never reported. */
+  #hash: CheckHash | null = null
+  #finding: Finding | null = null
   readonly #settings: Settings
   readonly #alarms: Alarms
 
@@ -54,6 +63,17 @@ export class DivergenceState {
     this.#settings = settings
     this.#alarms = alarms
     this.progressAtMs = settings.environment.now()
+  }
+
+  /** Why the state may have diverged, or null if no divergence is suspected. */
+  get finding(): Finding | null {
+    return this.#finding ?? (this.isRejected ? REJECTED : null)
+  }
+
+  /** What a snapshot must record if the state still awaits a consistency check. */
+  get unconfirmed(): Unconfirmed | undefined {
+    const { suspectIndex } = this
+    return this.isConfirmed(suspectIndex) ? undefined : { suspectIndex, hash: this.#hash }
   }
 
   /**
@@ -79,12 +99,17 @@ export class DivergenceState {
     this.#progressed()
     this.needsSnapshot = true
     if (this.#settings.onDivergence === 'alarm') this.#warn(finding)
-    else this.finding = finding
+    else this.#finding = finding
   }
 
   checked(check: LogIndex, digest: string): void {
-    this.own = { check, digest }
+    this.own = this.#hash = { check, digest }
     this.#progressed()
+  }
+
+  /** Records the state hash for a consistency check in which this replica takes no part. */
+  retraced(check: LogIndex, digest: string): void {
+    this.#hash = { check, digest }
   }
 
   /**
@@ -92,7 +117,7 @@ export class DivergenceState {
    * has diverged and `onDivergence` is `'stop'`, throws `DIVERGED`.
    */
   compare(comparison: Comparison): void {
-    if (this.own === null) return
+    if (this.own === null) return this.#compareRetraced(comparison)
     const { check, digest } = this.own
     const result = checkResultFor(digest, comparison)
     const agreed = findAgreed(comparison)
@@ -121,19 +146,25 @@ export class DivergenceState {
       this.#keptIndex = check
       return
     }
-    this.finding ??= { doubt: 'unverified', why: CAUSES }
+    this.#finding ??= this.finding ?? { doubt: 'unverified', why: CAUSES }
+    this.isRejected = true
     this.sources = [...comparison.digests].filter(([, its]) => its === agreed).map(([id]) => id)
   }
 
-  /** Discards the consistency check results after a snapshot is restored. */
-  replaced(): void {
+  /** Replaces the consistency check results with those of a restored snapshot. */
+  replaced(unconfirmed: Unconfirmed | undefined): void {
     this.own = null
     this.sources = []
+    this.isRejected = false
+    this.#hash = null
+    if (unconfirmed === undefined || this.#settings.onDivergence === 'alarm') return
+    this.suspectIndex = unconfirmed.suspectIndex
+    this.#hash = unconfirmed.hash
   }
 
+  /** Ends a repair. The state stays untrusted if it lost a check during the transfer. */
   repaired(): void {
-    this.replaced()
-    this.finding = null
+    this.#finding = null
     this.needsSnapshot = true
     this.repairs += 1
   }
@@ -150,12 +181,20 @@ export class DivergenceState {
     )
   }
 
+  #compareRetraced(comparison: Comparison): void {
+    const agreed = findAgreed(comparison)
+    if (agreed === undefined || this.#hash?.check !== comparison.index) return
+    this.isRejected = agreed !== INVALID && agreed !== this.#hash.digest
+    if (!this.isRejected) this.#keptIndex = comparison.index
+  }
+
   #confirm({ index, digests, doubts, ruling }: Comparison): void {
     this.#keptIndex = index
     const trusted = [...digests].filter(([id]) => doubts?.has(id) !== true)
     const hasWitness = trusted.some(([, digest]) => digest === this.own?.digest)
     if (this.finding !== null && !hasWitness) this.#warn(this.finding)
-    this.finding = null
+    this.#finding = null
+    this.isRejected = false
     this.sources = []
     this.wasCompared = true
     // Clear the `diverged` alarm, unless healthy replicas reported conflicting hashes and the

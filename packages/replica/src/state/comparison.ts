@@ -24,8 +24,22 @@ export interface Comparison {
   /** The state hash that each voter reported. */
   readonly digests: Map<NodeId, string>
   doubts?: Map<NodeId, DistrustReason>
+  /** The voters whose state lost an earlier check. Affects only the leader's tie-break. */
+  rejected?: Set<NodeId>
   /** The state hash that the leader chose to break a tie. Set only if no hash had a majority. */
   ruling?: string
+}
+
+/** A replica's state hash at the log index of a consistency check. */
+export interface CheckHash {
+  readonly check: LogIndex
+  readonly digest: string
+}
+
+/** Describes a state that members computed with different code, and that no check has confirmed. */
+export interface Unconfirmed {
+  readonly suspectIndex: LogIndex
+  readonly hash: CheckHash | null
 }
 
 /**
@@ -56,15 +70,18 @@ export function findAgreed(comparison: Comparison): string | undefined {
 /**
  * Chooses the authoritative state hash for an inconclusive consistency check. Considers only
  * healthy replicas or, if there are none, the replicas with the least severe `DistrustReason`.
- * Prefers the majority hash, then the leader's hash, then the first hash reported.
+ * Among those, a state that lost an earlier check is the last resort. Prefers the majority hash,
+ * then the leader's hash, then the first hash reported.
  */
 export function chooseTieBreak(comparison: Comparison, leader: NodeId): string | undefined {
-  const { digests, doubts } = comparison
-  for (const doubt of [undefined, 'unverified', 'invalid'] as const) {
-    const candidates = listDigests(comparison, doubt)
-    const own = doubts?.get(leader) === doubt ? digests.get(leader) : undefined
-    if (candidates.length > 0) return findMajority(candidates, comparison) ?? own ?? candidates[0]
-  }
+  const { doubts, rejected } = comparison
+  const kept = new Map([...comparison.digests].filter(([id]) => rejected?.has(id) !== true))
+  for (const doubt of [undefined, 'unverified', 'invalid'] as const)
+    for (const digests of [kept, comparison.digests]) {
+      const candidates = listDigests({ ...comparison, digests }, doubt)
+      const own = doubts?.get(leader) === doubt ? digests.get(leader) : undefined
+      if (candidates.length > 0) return findMajority(candidates, comparison) ?? own ?? candidates[0]
+    }
   return undefined
 }
 
