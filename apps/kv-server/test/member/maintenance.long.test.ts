@@ -292,6 +292,9 @@ test('snapshot save skips a member without a quorum, unless it is the only endpo
   expect(save(isolated)).toMatchObject({ status: 0, stderr: expect.stringContaining('stale') })
   expect(save(isolated, member(1)).status).toBe(0)
   expect(revision()).toBeGreaterThanOrEqual(written.revision)
-  await using client = etcdClient({ endpoints: [isolated.address, gone.address], timeoutMs: 500 })
+  await using client = etcdClient({
+    endpoints: `${isolated.address},${gone.address}`,
+    timeoutMs: 500,
+  })
   await expect(client.snapshot()[Symbol.asyncIterator]().next()).rejects.toThrow(ClientError)
 })

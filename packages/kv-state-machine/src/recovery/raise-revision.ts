@@ -31,6 +31,19 @@ export function raiseRevision(
   return raiseTo(revisionByClock(last, environment), last, bump)
 }
 
+/** Like {@link raiseRevision}, but a positive `bump` is a minimum, because an earlier restore may have used the clock. */
+export function raiseAtLeast(
+  last: number,
+  bump: number | undefined,
+  environment: Environment,
+): number {
+  if (bump === 0) return last
+  return Math.max(
+    raiseRevision(last, undefined, environment),
+    raiseRevision(last, bump ?? 0, environment),
+  )
+}
+
 /**
  * Returns the revision that corresponds to the current time, which can be below `last`.
  *

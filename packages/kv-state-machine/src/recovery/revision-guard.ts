@@ -36,7 +36,7 @@ interface Parts {
 type TimeoutCode = 'PROPOSAL_DROPPED' | 'UNAVAILABLE'
 
 const POLL_MS = 20
-/** A store and an etcd server on one node share a guard, or each would add the amount. */
+/** The starts in progress. Two callers on one node share one, or each would add the amount. */
 const guards = new WeakMap<RaftNode<KvResult>, Promise<GuardedCalls>>()
 
 /**
@@ -44,7 +44,8 @@ const guards = new WeakMap<RaftNode<KvResult>, Promise<GuardedCalls>>()
  * revision is raised before this resolves. Otherwise that needs a quorum, for which a start must not wait.
  */
 export function guardRevisions(parts: Parts, waiting: Waiting): Promise<GuardedCalls> {
-  const calls = guards.get(parts.node) ?? startGuard(parts, waiting)
+  const calls =
+    guards.get(parts.node) ?? startGuard(parts, waiting).finally(() => guards.delete(parts.node))
   guards.set(parts.node, calls)
   return calls
 }
