@@ -50,6 +50,18 @@ export async function withSingleMember<Result>(
   }
 }
 
+/** A bump also makes the first leader raise the revision to its clock, so a second restore pins it. */
+async function restoreAtBump(
+  backup: Backup,
+  dataDir: string,
+  flags: readonly string[],
+): Promise<void> {
+  const file = `${dataDir}-bumped`
+  await restore(backup, [`--data-dir=${file}`, `--bump-revision=${BUMP}`, '--mark-compacted'])
+  await restore({ ...backup, file }, [...flags, '--bump-revision=0'])
+  await rm(file, { recursive: true })
+}
+
 export interface ClusterOptions {
   readonly size: number
   readonly hasPriorities: boolean
@@ -90,8 +102,8 @@ export async function startCluster(
         report,
         embedded,
       })
-      const bump = [`--bump-revision=${BUMP}`, '--mark-compacted']
-      if (!embedded) await restore({ program, file }, [...member.flags, ...flags, ...bump])
+      if (!embedded)
+        await restoreAtBump({ program, file }, plan.dataDir, [...member.flags, ...flags])
       // Peers connect to the advertised port, where a proxy forwards to the real listener.
       await links.forward(plan.name, plan.peerPort, listenPort)
       return member

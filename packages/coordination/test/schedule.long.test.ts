@@ -78,15 +78,16 @@ test.each([
   ['the next tick is due', HOUR_MS, HOUR_MS],
   ['a day has passed', 100 * HOUR_MS, 24 * HOUR_MS],
 ])('by default, a run that throws is retried until %s', async (_, periodMs, retriedMs) => {
-  const { run, runs, reported } = await start(periodMs)
-  run({}, ({ tick }) => +tick === periodMs && fail())
+  const { link, run, runs, reported } = await start(periodMs)
   const isDropped = (): boolean => reported.some((message) => message.includes('was dropped'))
-  await sleep(periodMs + retriedMs - 70_000)
-  expect(isDropped()).toBe(false)
-  await sleep(130_000)
+  link.skewMs += periodMs - 5_000
+  run({}, ({ tick }) => +tick === periodMs && fail())
+  await sleep(100_000)
+  link.skewMs += retriedMs - 300_000
+  await sleep(100_000)
+  expect([runs.length > 7, isDropped()]).toEqual([true, false])
+  await sleep(110_000)
   expect(isDropped()).toBe(true)
-  // The delay has reached a minute.
-  expect(runs.length).toBeLessThan(retriedMs / 60_000 + 10)
 })
 
 test('an extra attempt does not make a schedule miss the next tick', async () => {

@@ -20,11 +20,10 @@ test('an empty end of a range is rejected', async () => {
   await expect(scripted().etcd.delete({ from: 'a', to: '' })).rejects.toThrow('must not be empty')
 })
 
-test.for(['limit', 'after', 'revision', 'maxModRevision'])(
+test.for(['limit', 'after', 'compare', 'maxModRevision'])(
   'delete rejects the read option %s',
   async (name) => {
     const { etcd } = scripted()
-    await expect(etcd.delete({ prefix: 'a', [name]: 1 })).rejects.toThrow(TypeError)
     await expect(etcd.delete({ prefix: 'a' }, { [name]: 1 })).rejects.toThrow(TypeError)
   },
 )

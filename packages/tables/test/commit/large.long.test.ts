@@ -13,7 +13,10 @@ test.for(['', 'app/'])(
   "uses the server's transaction size limit (namespace: %s)",
   async (namespace) => {
     await using server = await startServer({ limits: { maxTxnOps: 4_000 } })
-    await using db = database(server.connect({ namespace }), { prefix: 'db/', tables })
+    await using db = database(server.connect(namespace ? { namespace } : {}), {
+      prefix: 'db/',
+      tables,
+    })
     const fill = (count: number, shift: number): Promise<void> =>
       db.transaction(({ rows }) =>
         range(count).forEach((at) => rows.put(`r${at + 1_000}`, { code: at + shift })),
