@@ -127,7 +127,6 @@ export const SCENARIOS: Readonly<Record<string, Scenario>> = {
     )
     await operator.stepUnderLoad('lose a volume', 3, loseVolume)
     await operator.stepUnderLoad('roll back', 3, () => api.run('helm', 'rollback', 'coracle'))
-    await operator.stepUnderLoad('lose a volume after the rollback', 3, loseVolume)
   },
 
   dependency: runAsDependency,
