@@ -9,7 +9,7 @@ test.each([20_000, 65_536, 100_000, 140_000, 300_000])(
     const machine = kvStateMachine()
     for (let at = 0; at < 100; at++)
       applyPut(machine, `${at}`, '', { value: new Uint8Array(bytes) })
-    expect(machine.size).toBeLessThan(1.15 * 100 * bytes + 256 * 1_024)
+    expect(machine.size).toBeLessThan(1.1 * 100 * bytes + 256 * 1_024)
   },
 )
 

@@ -12,7 +12,7 @@ import { withEndpoint } from '../base/member-endpoint.ts'
 import { isEtcdError } from './failure.ts'
 import { warn } from './output.ts'
 
-/** Each endpoint is asked this long before the next, so that their order counts, but a silent one delays little. */
+/** Each endpoint is queried this long before the next, so that their order counts, but a silent one delays little. */
 const HEAD_START_MS = 250
 
 /**

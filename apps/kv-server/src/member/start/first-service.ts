@@ -37,7 +37,7 @@ export class FirstService {
    * A sole initial member that has lost its data looks like a new cluster. If its cluster has grown, the
    * leader's first heartbeat stops it, so it waits for a reconnection and an election.
    */
-  readonly #listenMs: number
+  readonly #holdMs: number
   readonly #isRestored: boolean
 
   constructor(config: ServerConfig, parts: Parts) {
@@ -47,13 +47,13 @@ export class FirstService {
     this.#isRestored = isRestoredOrigin(config.origin)
     const mayHaveGrown = isAlone && !isLocal && !this.#isRestored
     this.#parts = parts
-    this.#listenMs = mayHaveGrown ? RECONNECT_MS + config.electionMs : 0
+    this.#holdMs = mayHaveGrown ? RECONNECT_MS + config.electionMs : 0
   }
 
   /** Whether clients must wait. */
   get isDelayed(): boolean {
     const { stateMachine } = this.#parts
-    return (this.#listenMs > 0 || isUnraised(stateMachine)) && stateMachine.members().length === 0
+    return (this.#holdMs > 0 || isUnraised(stateMachine)) && stateMachine.members().length === 0
   }
 
   /** Resolves when this member may publish itself, when `signal` aborts, or when the node stops. */
@@ -64,11 +64,11 @@ export class FirstService {
     if (!this.isDelayed && !lacksData()) return
     using scope = new AbortScope(signal, whenStopped(node))
     const ended = scope.signal
-    const listenedAt = environment.now() + this.#listenMs
+    const releaseAtMs = environment.now() + this.#holdMs
     while (lacksData()) if (!(await sleep(environment, POLL_MS, ended))) return
     while (this.isDelayed && (await sleep(environment, POLL_MS, ended)))
       if (isUnraised(stateMachine)) await this.#raiseIfLeader(ended)
-      else if (environment.now() >= listenedAt) return
+      else if (environment.now() >= releaseAtMs) return
     if (isUnraised(stateMachine) && !ended.aborted)
       log.warn('did not raise the restored revision, because an older release has served it')
   }
