@@ -96,7 +96,7 @@ test.runIf(isInstalled('promtool'))('promtool accepts the metrics of every membe
 })
 
 test("the manual's alerts use only metrics that a store serves", async () => {
-  const page = await readFile(join(import.meta.dirname, '../../docs/build/metrics.md'), 'utf8')
+  const page = await readFile(join(import.meta.dirname, '../../docs/core/metrics.md'), 'utf8')
   const { demo, request } = await startInteractive('--storage=memory')
   const served = await request('GET /metrics')
   for (const name of page.match(/coracle_(raft|kv)_\w+/g)!)

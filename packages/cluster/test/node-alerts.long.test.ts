@@ -119,7 +119,7 @@ test.runIf(isInstalled('promtool')).each<[string, string, Incident, string[]]>([
   const cwd = await mkdtemp(join(tmpdir(), 'coracle-alerts-'))
   onTestFinished(() => rm(cwd, { recursive: true }))
   const page = await readFile(
-    new URL('../../../apps/docs/build/metrics.md', import.meta.url),
+    new URL('../../../apps/docs/core/metrics.md', import.meta.url),
     'utf8',
   )
   await writeFile(join(cwd, 'rules.yml'), /```yaml\n(.*?)```/s.exec(page)![1]!)

@@ -134,7 +134,7 @@ export const downgradeInProgress: EtcdError = refusal(
 )
 export const downgradeUnsupported: EtcdError = refusal(
   Code.UNIMPLEMENTED,
-  'etcdserver: downgrade is not supported: rolling back Coracle needs no command, see operate/upgrade.md in its manual; nothing was changed',
+  'etcdserver: downgrade is not supported: rolling back Coracle needs no command, see reference/upgrade.md in its manual; nothing was changed',
 )
 export const noDowngrade: EtcdError = refusal(PRECONDITION, 'etcdserver: no inflight downgrade job')
 export const leaderMissing: EtcdError = refusal(Code.UNKNOWN, '"leader" field must be provided')

@@ -1,5 +1,5 @@
 /**
- * Tests the procedures in apps/docs/build/swapping-layers.md on three nodes with real disks and
+ * Tests the procedures in apps/docs/core/swapping-layers.md on three nodes with real disks and
  * sockets.
  */
 import { mkdtemp, rm } from 'node:fs/promises'

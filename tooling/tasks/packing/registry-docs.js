@@ -1,7 +1,7 @@
 /** Converts the documents from installation by `vendor` to installation from npm. */
 
 /** This page keeps its `vendor` commands, for unreleased commits. */
-export const LIBRARY_GUIDE = 'apps/docs/start/libraries.md'
+export const LIBRARY_GUIDE = 'apps/docs/core/installing.md'
 
 const VENDOR_COMMAND = /\$\(npx -y pnpm@12 -C \.\.\/coracle vendor ([^)]+)\)/g
 const NEEDS_CLONE = /\.\.\/coracle(?![\w.-]\w)|\[[^\]]*(clone|checkout)[^\]]*\]\([^)]*libraries\.md/
@@ -11,7 +11,7 @@ const UNPUBLISHED = /not\s+(yet\s+)?(published\s+(to|on)|on\s+npm)/
 const PHRASES = [
   ['[a local clone](', '[npm]('],
   [', with the clone at `../coracle`', ''],
-  [' next to [your Coracle checkout](../docs/start/libraries.md)', ''],
+  [' next to [your Coracle checkout](../docs/core/installing.md)', ''],
   ['npx -y pnpm@12 -C ../coracle coracle', 'npx -y @coracle/server'],
   [' `-C` sets the working directory to the Coracle checkout, so use absolute file paths.', ''],
   [

@@ -112,7 +112,7 @@ test.each([
   ['packages/raft-core/test/a.test.ts', []],
   ['apps/sim/src/main.ts', [SIM]],
   ['apps/kv-server/deploy/chart/values.yaml', [SIM, CHART, SERVER]],
-  ['apps/docs/start/service.md', [DOCS]],
+  ['apps/docs/libraries/embedded-tutorial.md', [DOCS]],
   ['apps/docs/internals/testing.md', []],
   ['.ci/nightly', [DOCS]],
 ])('a change to %s also affects %j', (file, others) => {

@@ -67,7 +67,7 @@ test.each([
   ['tooling/vitest/setup.js', ['raft-core#test']],
   ['apps/kv-server/src/main.ts', ['server#test', 'demo-kv#test', 'tooling-tasks#test']],
   ['apps/console/src/main.tsx', ['server#build', 'server#test']],
-  ['apps/docs/reference/options.md', ['raft-core#test', 'tooling-tasks#test']],
+  ['apps/docs/core/options.md', ['raft-core#test', 'tooling-tasks#test']],
   ['.oxlintrc.json', ['raft-core#lint']],
 ])('changing the file %s reruns the tasks %j', (file, tasks) => {
   appendFileSync(join(copy, file), '\n')

@@ -105,12 +105,12 @@ test('install commands have no line continuation, which differs between shells',
 })
 
 test('the package table lists every library', () => {
-  const links = linksOf(read('apps/docs/start/choosing.md'))
+  const links = linksOf(read('apps/docs/core/choosing.md'))
   for (const { folder } of libraries(root)) expect(links).toContain(`../../../${folder}`)
 })
 
 test('messages quoted in the troubleshooting guide exist in the source', () => {
-  const [symptoms = ''] = read('apps/docs/operate/troubleshooting.md').split('## High latency')
+  const [symptoms = ''] = read('apps/docs/server/troubleshooting.md').split('## High latency')
   const texts = symptoms.match(/(?<=^\| (`[^`]+`, )?`)[^`]+/gm)!
   const sources = files.filter((file) => /^(apps\/kv-server|packages\/[^/]+)\/src\//.test(file))
   // Some log messages appear in the source only as hyphenated event names.

@@ -10,7 +10,7 @@ import { projectWith, readPage } from './example-projects.ts'
 
 /** Imports one row, and returns the keys in the table. */
 async function importRow(row: object): Promise<unknown> {
-  const page = readPage('apps/docs/build/observing-tables.md')
+  const page = readPage('apps/docs/libraries/observing-tables.md')
   const [example = ''] = findBlocks(page.slice(page.indexOf('### Importing from Postgres')), ['ts'])
   const cwd = await projectWith(['@coracle/embedded', '@coracle/tables'])
   const program = `

@@ -20,7 +20,7 @@ const PATIENCE = { timeout: 90_000, interval: 200 }
 
 /** Compiles the guide's files. The second version of `data.mts` stores the log in LevelDB. */
 function compileService(storage: 'file' | 'LevelDB'): Promise<string> {
-  return compileModules(['apps/docs/operate/key-value-store.md'], storage)
+  return compileModules(['apps/docs/libraries/cluster-store.md'], storage)
 }
 
 interface Pair {

@@ -10,7 +10,7 @@ import { findBlocks } from '../markdown.js'
 import { compileModules, readPage } from './example-projects.ts'
 
 export const PATIENCE = { timeout: 90_000, interval: 200 }
-const PAGE = 'apps/docs/operate/production.md'
+const PAGE = 'apps/docs/core/production.md'
 const PATH = `${dirname(process.execPath)}${delimiter}${process.env['PATH']}`
 
 const settings: string[] = findBlocks(readPage(PAGE), ['ini'])
@@ -71,7 +71,7 @@ export interface Site {
 }
 
 export async function createSite(): Promise<Site> {
-  const pages = [PAGE, 'apps/docs/operate/key-value-store.md']
+  const pages = [PAGE, 'apps/docs/libraries/cluster-store.md']
   const project = await compileModules(pages, 'the core packages')
   const files = (await readdir(project)).filter((name) => name.endsWith('.mts'))
   const [addresses, ports] = [await freeAddresses(5), await freePorts(10)]

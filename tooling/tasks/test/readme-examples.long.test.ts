@@ -133,14 +133,11 @@ test('the root README example runs on three restored directories', async () => {
   expect(output).toBe('hello\nhello\nkept\n')
 })
 
-/** This page is skipped here because service-pages.long.test.ts tests it. */
-const SERVICE = 'apps/docs/start/service.md'
-/** This page is skipped here because storage-guide.long.test.ts tests it. */
-const STORAGE = 'apps/docs/build/storage.md'
-const guides = ['apps/docs/start', 'apps/docs/build']
+/** The programs of these pages need several processes or arguments, and have their own test files. */
+const TESTED_SEPARATELY = /\/(storage|production|embedded-\w+|cluster-\w+|worker-thread)\.md$/
+const guides = ['apps/docs/core', 'apps/docs/groups', 'apps/docs/libraries']
   .flatMap((part) => readdirSync(join(root, part)).map((name) => `${part}/${name}`))
-  .filter((page) => ![SERVICE, STORAGE].includes(page))
-  .concat(['groups', 'group-recovery'].map((name) => `apps/docs/operate/${name}.md`))
+  .filter((page) => !TESTED_SEPARATELY.test(page))
 
 test.each(guides.flatMap(examplesOf))(
   'code example number %$ (from $page) prints the documented output',
@@ -183,12 +180,12 @@ test('the recipe for an async engine passes the conformance suite', async () => 
       reopen: ({ data }) => open({ ...data }),
       commands: Array.from({ length: 12 }, () => Uint8Array.of(1)),
     })`
-  const { installed, modules } = examplesOf('apps/docs/build/state-machine-recipes.md')[0]!
+  const { installed, modules } = examplesOf('apps/docs/core/state-machine-recipes.md')[0]!
   expect(await runExample({ code, installed, modules })).toMatch(/ pass [1-9]/)
 })
 
 test("the state machine guide's program exits with the error that stops a node", async () => {
-  const examples = examplesOf('apps/docs/build/state-machine.md')
+  const examples = examplesOf('apps/docs/core/state-machine.md')
   const example = examples.find(({ code }) => code.includes('node.stopped'))!
   const code = await withFreePorts(example.code.replace('claim ada', 'release ada'))
   // Without the handler, the ignored proposal would leave the listeners running.
@@ -200,7 +197,7 @@ test("the state machine guide's program exits with the error that stops a node",
 })
 
 test('the recipe for deduplication does not repeat a command whose result is null', async () => {
-  const examples = examplesOf('apps/docs/build/state-machine-recipes.md')
+  const examples = examplesOf('apps/docs/core/state-machine-recipes.md')
   const example = examples.find(({ code }) => code.includes('balance'))!
   const recipe = example.code.replace('balance += amount', '(balance += amount), null')
   const output = await runExample({ ...example, code: `${recipe}\nconsole.log(balance)` })

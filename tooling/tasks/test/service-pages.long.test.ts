@@ -110,7 +110,7 @@ async function awaitBackup(clientPort: number, database: string): Promise<void> 
 test('the tutorial service recovers from a crash and an accidental deletion', LONG, async () => {
   const [peers, clients, web] = [await freePorts(3), await freePorts(3), await freePorts(3)]
   const ports: Record<string, number[]> = { 71: peers, 72: clients, 81: web }
-  const page = readPage('apps/docs/start/service.md')
+  const page = readPage('apps/docs/libraries/embedded-tutorial.md')
     .replaceAll(
       /(\d\d)00 \+ (\w+)/g,
       (_, kind: string, n: string) => `[${ports[kind]!.join()}][${n} - 1]`,
@@ -142,7 +142,7 @@ test(
   LONG,
   async () => {
     const [peers, clients, web] = [await freePorts(3), await freePorts(3), await freePorts(3)]
-    const page = readPage('apps/docs/operate/service.md')
+    const page = readPage('apps/docs/libraries/embedded-production.md')
     const cwd = await prepare(page, ['service.mjs', 'rescue.mjs'])
     await writeFile(join(cwd, 'backup.key'), '5a'.repeat(32))
     const founders = peers.map((port) => `127.0.0.1:${port}`)
@@ -207,15 +207,15 @@ test(
 )
 
 test.each([
-  ['service', ['service.mjs', 'rescue.mjs'], 'POST /orders'],
-  ['replicas', ['service.mjs', 'restore.mjs', 'recover.mjs'], 'GET /next'],
+  ['embedded-production', ['service.mjs', 'rescue.mjs'], 'POST /orders'],
+  ['cluster-deployment', ['service.mjs', 'restore.mjs', 'recover.mjs'], 'GET /next'],
 ])(
   'the cluster of %s.md is created once, and a removed member exits without a failure',
   LONG,
   async (name, files, write) => {
     const [peers, clients, web] = [await freePorts(3), await freePorts(3), await freePorts(3)]
     const installs = 'npm install $(pnpm vendor replica)'
-    const cwd = await prepare(`${readPage(`apps/docs/operate/${name}.md`)}\n${installs}`, files)
+    const cwd = await prepare(`${readPage(`apps/docs/libraries/${name}.md`)}\n${installs}`, files)
     const addresses = peers.map((port) => `127.0.0.1:${port}`).toSorted()
     const optionsOf = (at: number) => ({
       cwd,

@@ -12,7 +12,7 @@ import { stripTypes } from '../strip-types.js'
 import { installedBy, projectWith, readPage } from './example-projects.ts'
 
 const TIMEOUT_MS = 300_000
-const page = readPage('apps/docs/build/storage.md')
+const page = readPage('apps/docs/core/storage.md')
 const [records = '', adapter = '', suite = ''] = findBlocks(page, ['ts'])
 
 /**

@@ -124,7 +124,7 @@ async function recordLookups(project) {
  * installation fails if a dependency has an unapproved install script.
  */
 async function tryAfterPnpmInit({ home }) {
-  const page = readFileSync('apps/docs/start/libraries.md', 'utf8')
+  const page = readFileSync('apps/docs/core/installing.md', 'utf8')
   const [, start] = /^(pnpm add \$\(.* vendor) /m.exec(page)
   const project = newProject(home)
   const installed = (await project.run('pnpm --version')).trim()

@@ -1,5 +1,5 @@
 /**
- * Tests the libraries with the tools listed in apps/docs/reference/stacks.md, using examples
+ * Tests the libraries with the tools listed in apps/docs/core/stacks.md, using examples
  * extracted from the manual.
  */
 import { equal, match } from 'node:assert/strict'
@@ -12,7 +12,7 @@ import { findBlocks, findInstallLines } from '../markdown.js'
 import { MAIN_EXAMPLES, removeData, REPLICA_EXAMPLE, runExample, splitImports } from './examples.js'
 import { newProject } from './home.js'
 
-const PAGE = readFileSync('apps/docs/reference/stacks.md', 'utf8')
+const PAGE = readFileSync('apps/docs/core/stacks.md', 'utf8')
 
 export const STACK_TRIALS = [
   { name: 'the first examples, installed in one project', run: inShared(tryNode) },

@@ -43,7 +43,7 @@ export class Fleet implements AsyncDisposable {
     drawPort: () => Promise<number>,
     { workerThread = false }: { readonly workerThread?: boolean } = {},
   ): Promise<Fleet> {
-    const page = await readFile(join(app, '../docs/operate/replicas.md'), 'utf8')
+    const page = await readFile(join(app, '../docs/libraries/cluster-deployment.md'), 'utf8')
     const folder = await mkdtemp(join(tmpdir(), 'coracle-deploy-'))
     await symlink(join(app, 'node_modules'), join(folder, 'node_modules'))
     // Only complete programs start with an import; the other blocks are fragments.

@@ -59,7 +59,7 @@ await test('a link shows its section after images have loaded, until the reader 
   let loadImages
   const mayLoad = new Promise((resolve) => (loadImages = resolve))
   await page.route('**/*.png', (route) => mayLoad.then(() => route.fallback()))
-  await link(page, 'API').evaluate((a) => (a.href = '/operate/console.html#diagnostics'))
+  await link(page, 'API').evaluate((a) => (a.href = '/server/console.html#diagnostics'))
   await link(page, 'API').click()
   await page.locator('#diagnostics').waitFor()
   await assertShowsSection(page)
@@ -82,8 +82,8 @@ await test('a method that is declared as a property shows its example', async ()
 
 await test('tables of options are neither cut off nor squeezed', async () => {
   for (const [path, width] of [
-    ['/reference/options.html', 390],
-    ['/reference/flags.html', 390],
+    ['/core/options.html', 390],
+    ['/server/flags.html', 390],
     ['/api/raft-core/starting-a-node.html', 390],
     ['/api/raft-core/starting-a-node.html', 1280],
   ]) {

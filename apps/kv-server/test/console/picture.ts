@@ -73,6 +73,6 @@ async function take(
   await page.goto(url)
   await page.locator(selector).waitFor()
   await page.getByRole('switch').check()
-  const path = fileURLToPath(new URL(`../../../docs/operate/${name}.png`, import.meta.url))
+  const path = fileURLToPath(new URL(`../../../docs/server/${name}.png`, import.meta.url))
   await page.screenshot({ path, animations: 'disabled' })
 }

@@ -60,7 +60,7 @@ test.runIf(isInstalled('etcd') && isInstalled('etcdctl'))(
       startBack,
       follow,
       finish,
-    ] = commandsOf('operate/moving') as [
+    ] = commandsOf('server/migrating-from-etcd') as [
       string,
       string,
       string,

@@ -49,11 +49,11 @@ const hasTools = process.platform === 'linux' && isInstalled('openssl')
 
 describe.runIf(hasTools)('operations guides', () => {
   const [certificates, configure, bootstrap, connect, addUsers, putAsApp] =
-    blocksOf('operate/machines')
+    blocksOf('server/machines')
   const [save, stop, restore] = ['snapshot save', 'systemctl stop', 'snapshot restore'].map(
-    (text) => blocksOf('operate/backup').find((block) => block.includes(text)),
+    (text) => blocksOf('server/backup').find((block) => block.includes(text)),
   )
-  const [remove, add, startLearner, findVoter] = blocksOf('operate/replace-member')
+  const [remove, add, startLearner, findVoter] = blocksOf('server/replace-member')
 
   async function addC(): Promise<void> {
     await repeat(add)
@@ -113,13 +113,13 @@ systemctl start coracle
 systemctl restart coracle
 `)
     const metrics = await (await fetch(own.here('http://10.0.0.1:2381/metrics'))).text()
-    const quoted = rules + pageOf('operate/monitoring') + pageOf('operate/troubleshooting')
+    const quoted = rules + pageOf('server/monitoring') + pageOf('server/troubleshooting')
     for (const name of quoted.match(/\b(etcd|coracle|os|process)_\w+/g)!)
       expect(metrics).toContain(`# TYPE ${name.replace(/_bucket$/, '')} `)
   })
 
   test('the documented compaction and member repair steps work', async () => {
-    const [usage, makeRoom, repair, compare] = blocksOf('operate/disk')
+    const [usage, makeRoom, repair, compare] = blocksOf('server/disk')
     expect(await own.run(usage)).toContain('app/')
     expect(await own.run(makeRoom)).toContain('compacted revision 2')
     await a.kill()
@@ -130,14 +130,14 @@ systemctl restart coracle
   })
 
   test('the documented upgrade procedure preserves the data', async () => {
-    const [prepare, restart] = blocksOf('operate/upgrade')
+    const [prepare, restart] = blocksOf('reference/upgrade')
     await own.run(prepare)
     await c.run(restart)
     expect(await greetingAt(3)).toBe('hello\n')
   })
 
   test('the steps in the Kubernetes guide increase the storage quota', async () => {
-    const [configure, usage] = blocksOf('operate/kubernetes').slice(-2)
+    const [configure, usage] = blocksOf('server/kubernetes').slice(-2)
     await c.run(configure)
     const metrics = await (await fetch(own.here('http://10.0.0.3:2381/metrics'))).text()
     expect(metrics).toContain(`etcd_server_quota_backend_bytes ${8 * 2 ** 30}`)
@@ -154,7 +154,7 @@ systemctl restart coracle
   test('the documented quorum loss procedure rebuilds the cluster from one member', async () => {
     await own.run(save)
     await Promise.all([b.kill(), c.kill()])
-    const [copyOffline, force] = blocksOf('operate/lost-quorum')
+    const [copyOffline, force] = blocksOf('server/lost-quorum')
     expect(await a.run(copyOffline?.replaceAll('/mnt/backup', '.'))).toContain('LAST INDEX')
     await a.run(force)
     expect(await a.run('cat /etc/coracle.env')).not.toContain('FORCE')
@@ -172,7 +172,7 @@ systemctl restart coracle
   })
 
   test('the documented recovery procedure rebuilds the cluster from a corrupted data directory', async () => {
-    const [examine, salvage] = blocksOf('operate/recovery')
+    const [examine, salvage] = blocksOf('server/salvage')
     await onEach(stop)
     await a.run('rm /var/lib/coracle/data/state/index-*')
     await expect(a.run(examine)).rejects.toThrow('index-')
@@ -183,13 +183,13 @@ systemctl restart coracle
 })
 
 test('the monitoring guide documents every alert', () => {
-  expect(pageOf('operate/monitoring').match(/Coracle[A-Z]\w+/g)).toEqual(rules.match(/Coracle\w+/g))
+  expect(pageOf('server/monitoring').match(/Coracle[A-Z]\w+/g)).toEqual(rules.match(/Coracle\w+/g))
 })
 
 test.runIf(isInstalled('promtool'))('the alerting rules pass their promtool tests', async () => {
   await cp(ALERTS, join(directory, 'alerts.yml'))
-  await writeFile(join(directory, 'prometheus.yml'), blocksOf('operate/monitoring', 'yaml'))
-  expect(await shell(blocksOf('operate/monitoring')[0]!, directory)).toContain('17 rules found')
+  await writeFile(join(directory, 'prometheus.yml'), blocksOf('server/monitoring', 'yaml'))
+  expect(await shell(blocksOf('server/monitoring')[0]!, directory)).toContain('17 rules found')
   expect(await shell('promtool test rules alerts.test.yml', import.meta.dirname)).toContain(
     'SUCCESS',
   )

@@ -1,5 +1,5 @@
 /**
- * Generates apps/docs/reference/flags.md from the flag definitions. Run `vitest -u` to update the
+ * Generates apps/docs/server/flags.md from the flag definitions. Run `vitest -u` to update the
  * page.
  */
 import { fileURLToPath } from 'node:url'
@@ -8,7 +8,7 @@ import { OLD_NAMES } from '../../../src/member/flags/old-names.ts'
 import { FLAGS } from '../../../src/member/flags/parse.ts'
 import { UNSUPPORTED_FLAGS, IGNORED_FLAGS } from '../../../src/member/flags/ignored.ts'
 
-const PAGE = fileURLToPath(new URL('../../../../docs/reference/flags.md', import.meta.url))
+const PAGE = fileURLToPath(new URL('../../../../docs/server/flags.md', import.meta.url))
 
 test('flags.md is up to date', async () => {
   await expect(page()).toMatchFileSnapshot(PAGE)
@@ -49,7 +49,7 @@ Durations use Go syntax, such as \`300ms\`, \`90s\` or \`1h30m\`. Certificates, 
 or DER. Text around PEM blocks is ignored, as is a block that is commented out with \`#\`. Other text files can be UTF-8, or UTF-16 with a byte order mark.
 
 \`--data-dir\` defaults to \`<name>.coracle\`. In \`periodic\` mode, \`--auto-compaction-retention\` defaults to \`1h\`
-unless the cluster was [migrated from etcd](../operate/moving.md#history-retention).
+unless the cluster was [migrated from etcd](migrating-from-etcd.md#history-retention).
 
 ## URLs
 
@@ -128,7 +128,7 @@ the new files are invalid or mismatched, the member logs a warning and keeps the
 A revocation file may contain several PEM lists, each of up to a million entries. They apply to a caller's certificate and its CAs. Serial numbers of up to
 48 bits must be on their issuer's list; etcd ignores issuers. Expired lists stay in use, with a warning.
 
-See [Certificates](certificates.md) for the validation rules.
+See [Certificates](../reference/certificates.md) for the validation rules.
 
 ## Ignored flags
 
