@@ -1,7 +1,7 @@
 /*
  * Verifies that a follower's writes enter the log at most once, and in call order. Models
  * node/proposals/batch-order.ts, node/proposals/batch-appender.ts and node/proposals/forwarding.ts in raft-core. It extends
- * repeated-batch.pml, which covers urgent batches and older leaders, to several writes. Each
+ * repeated-batch.pml, which covers urgent batches, to several writes. Each
  * `#ifndef` encloses one rule, and check.sh verifies that disabling it allows a violation.
  *
  * Raft is assumed to be correct: there is a single log, and a new leader keeps a prefix of it. The

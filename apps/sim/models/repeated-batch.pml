@@ -17,9 +17,9 @@
 byte origin[ENTRIES + 1]
 byte lastIndex, commitIndex
 
-/* Leader state. An `old` leader does not deduplicate batches. */
+/* Leader state. */
 byte term = 1, completeFrom = 1, lastRepeatIndex
-bool leads = true, old
+bool leads = true
 
 /* Follower state. `copies` is 0 while the write is queued. */
 byte id, copies, sentTerm, after
@@ -47,9 +47,9 @@ inline count(first, wanted) {
 }
 
 inline answer(m) {
-  mayBeInLog = !old && m.isRepeat
+  mayBeInLog = m.isRepeat
 #ifndef WITHOUT_CHECK_OF_LATE_FIRST_COPY
-  mayBeInLog = mayBeInLog || (!old && lastRepeatIndex > m.above)
+  mayBeInLog = mayBeInLog || lastRepeatIndex > m.above
 #endif
   count(completeFrom, m.batch)
   if
@@ -96,12 +96,7 @@ end:
        /* The follower may not have learned of the latest commits. */
        id++; sentTerm = term; select (after : 0 .. commitIndex); send(net[_pid]) }
   :: atomic { net[_pid].batch == 0 && copies > 0 && copies < COPIES && !isPlaced ->
-       if
-#ifndef WITHOUT_REGARD_FOR_OLD_LEADERS
-       :: old && sentTerm == term -> skip
-#endif
-       :: else -> send(net[_pid])
-       fi }
+       send(net[_pid]) }
   :: atomic { net[_pid].batch != 0 -> clear(net[_pid]) }
   :: atomic { net[_pid].batch != 0 && net[_pid].isReply -> handleReply(net[_pid]) }
   :: atomic { net[_pid].batch != 0 && !net[_pid].isReply ->
@@ -113,16 +108,14 @@ active proctype cluster() {
   byte at, found
 end:
   do
-  :: atomic { id == 0 -> old = true }
   :: atomic { leads && lastIndex < ENTRIES -> lastIndex++ }
   :: atomic { commitIndex < lastIndex -> commitIndex++ }
   /* The leader drops its oldest receipt. */
   :: atomic { completeFrom <= lastIndex -> completeFrom++ }
-  /* The leader restarts, possibly with an older release, and loses leadership. */
+  /* The leader restarts, and loses leadership. */
   :: atomic { leads -> leads = false; completeFrom = lastIndex + 1; lastRepeatIndex = 0 }
   :: atomic { term < TERMS ->
        term++; leads = true; lastRepeatIndex = 0
-       if :: old = true :: old = false fi
        do
        :: lastIndex > commitIndex -> origin[lastIndex] = 0; lastIndex--
        :: break

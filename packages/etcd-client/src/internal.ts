@@ -27,7 +27,7 @@ export {
   type TextRange,
 } from './call/local-member.ts'
 export type { Method } from './call/methods.ts'
-export { CLIENT_OPTIONS, MISTAKEN_OPTIONS, type TracedOptions } from './call/options.ts'
+export { CLIENT_OPTIONS, type TracedOptions } from './call/options.ts'
 export { verdictOf } from './call/retry-policy.ts'
 export { clientOver } from './client.ts'
 export { type Interval, intervalOf } from './kv/keys.ts'

@@ -113,7 +113,7 @@ function walk(steps: readonly Action[], options: ServerOptions): Cluster {
   for (const [at, spare] of spareNodes.entries())
     cluster.servers.set(spare, new Server({ ...options, id: spare, random: () => 0.35 + at / 7 }))
   cluster.elect('a')
-  if (options.trustsEmptyStorage !== true) addLearners(cluster)
+  if (options.foundsWithMajority !== true) addLearners(cluster)
   for (const [count, step] of steps.entries()) {
     act(cluster, step, count)
     cluster.collect()
@@ -144,8 +144,8 @@ function recover(cluster: Cluster): void {
 const steps = fc.array(action, { minLength: 30, maxLength: 150, size: 'max' })
 
 // Only nodes that trust an empty storage accept `add-voter`.
-describe.each([false, true])('trustsEmptyStorage: %s', (trustsEmptyStorage) => {
-  const options = { trustsEmptyStorage, maxPromotionLag: 3, minBatchBytes: 0 }
+describe.each([false, true])('foundsWithMajority: %s', (foundsWithMajority) => {
+  const options = { foundsWithMajority, maxPromotionLag: 3, minBatchBytes: 0 }
 
   test('logs stay consistent and the cluster recovers after random membership changes', () => {
     fc.assert(

@@ -109,7 +109,11 @@ export class Database {
     this.files =
       options.files ??
       SnapshotFiles.of(
-        { location, fileSystem: fileSystemAt(location), fsync: false, isEnabled: false },
+        {
+          location,
+          fileSystem: { ...fileSystemAt(location), maxInlineBytes: Infinity },
+          fsync: false,
+        },
         [],
       )
   }

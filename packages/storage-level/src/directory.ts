@@ -44,8 +44,6 @@ export interface DirectoryOptions {
   readonly writeBufferBytes?: number
   /** Whether the directory holds many groups. Default false. */
   readonly isShared?: boolean
-  /** Default true. */
-  readonly snapshotFiles?: boolean
   /** Default: the directory itself. */
   readonly fileSystem?: FileSystem
   /** Default: a process warning. */
@@ -82,13 +80,7 @@ async function openLocked(
   fileSystem: FileSystem,
   lock: DirectoryLock | undefined,
 ): Promise<Database> {
-  const {
-    fsync,
-    snapshotFiles: isEnabled = true,
-    engineName = 'LevelDB',
-    writeBufferBytes,
-    warn,
-  } = options
+  const { fsync, engineName = 'LevelDB', writeBufferBytes, warn } = options
   const check = (): Promise<Inspection> => inspect(location, engineName)
   // Retry once, because the check can race with a process that only the engine's lock reveals.
   const before = await attempt(location, () => check().catch(check))
@@ -98,7 +90,7 @@ async function openLocked(
     // The engine may start a compaction, which needs space too.
     await attempt(location, () => removeTemporaryFiles(location, fileSystem, { warn }))
     const names = await attempt(location, () => fileSystem.list())
-    const files = SnapshotFiles.of({ location, fileSystem, fsync, isEnabled, warn }, names)
+    const files = SnapshotFiles.of({ location, fileSystem, fsync, warn }, names)
     const space = new CompactionSpace(location, fileSystem, engineName)
     const database = new Database(location, engine, {
       sync: fsync,

@@ -27,11 +27,7 @@ export interface LevelStorageOptions {
    * module's namespace object. A directory can be opened only with the engine that created it.
    */
   readonly rocksdb?: object
-  /**
-   * Whether to store snapshots above 256 KiB in files. If false, opening the directory moves them into the
-   * database. Large snapshots then need several times as much disk space, and one that does not fit can
-   * stop the node. Default true.
-   */
+  /** @deprecated Has no effect: snapshots above 256 KiB are always stored in files. */
   readonly snapshotFiles?: boolean
   /**
    * Receives warnings, such as about a file that cannot be deleted or a disk that is too full for a
@@ -60,7 +56,7 @@ export function directoryOpener(
     ['location', 'fsync', 'createIfMissing', 'rocksdb', 'snapshotFiles', 'onWarning'],
     warn,
   )
-  checkOptional(options, { fsync: 'boolean', createIfMissing: 'boolean', snapshotFiles: 'boolean' })
+  checkOptional(options, { fsync: 'boolean', createIfMissing: 'boolean' })
   if (typeof options.location !== 'string' || options.location === '')
     throw new TypeError('location must be the path of a directory')
   const location = resolve(options.location)
@@ -70,7 +66,6 @@ export function directoryOpener(
     warn,
     fsync: options.fsync ?? true,
     createIfMissing: options.createIfMissing ?? true,
-    snapshotFiles: options.snapshotFiles ?? true,
     engineName: rocksdb ? 'RocksDB' : 'LevelDB',
     createEngine: (path) => createEngine(path, rocksdb, WRITE_BUFFER_BYTES, resolved.fsync),
   }

@@ -1,5 +1,5 @@
-/** Snapshot data in the database: a small snapshot, or any snapshot if files are disabled. */
-import { isDiskFull, Writer } from '@coracle/raft-core/internal'
+/** Snapshot data in the database: a small snapshot, or any snapshot that an earlier release has stored there. */
+import { Writer } from '@coracle/raft-core/internal'
 import type { Keyspace } from './database.ts'
 import type { GarbageCollector } from './garbage-collector.ts'
 import { chunkKey, chunkKeys } from './keys.ts'
@@ -12,7 +12,6 @@ interface Dependencies {
   readonly database: Keyspace
   readonly collector: GarbageCollector
   readonly generation: number
-  readonly isDisposable: boolean
 }
 
 /** Writes nothing until it has more than one chunk, or is finished. */
@@ -32,7 +31,7 @@ export class ChunkWriter implements SnapshotOutput {
 
   async add(data: Uint8Array): Promise<void> {
     for (let at = 0; at < data.byteLength;) {
-      if (this.#buffer.length === CHUNK_BYTES) await this.#write().then(() => this.#checkSpace())
+      if (this.#buffer.length === CHUNK_BYTES) await this.#write()
       const part = data.subarray(at, at + CHUNK_BYTES - this.#buffer.length)
       this.#buffer.raw(part)
       at += part.byteLength
@@ -59,17 +58,6 @@ export class ChunkWriter implements SnapshotOutput {
     const chunk = this.buffered
     await database.write((batch) => batch.put(key, (writer) => writer.raw(chunk), chunk.byteLength))
     this.#buffer.reset()
-  }
-
-  /** Deleting the chunks of a snapshot that does not fit would not free their space. */
-  async #checkSpace(): Promise<void> {
-    const { database, collector, generation, isDisposable } = this.#parts
-    try {
-      await database.files.checkSpace(this.chunkCount * CHUNK_BYTES, isDisposable)
-    } catch (error) {
-      if (isDiskFull(error)) await collector.reclaim([chunkKeys(generation, generation + 1)])
-      throw error
-    }
   }
 }
 

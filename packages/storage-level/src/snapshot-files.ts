@@ -48,8 +48,6 @@ interface SnapshotFilesOptions {
   readonly location: string
   readonly fileSystem: FileSystem
   readonly fsync: boolean
-  /** If false, no file is created, and existing ones are moved into the database. */
-  readonly isEnabled: boolean
   readonly warn?: Warn | undefined
 }
 
@@ -123,13 +121,9 @@ export class SnapshotFiles {
     return Math.max(0, ...(this.#index.get(this.#group) ?? []))
   }
 
-  get isEnabled(): boolean {
-    return this.#options.isEnabled
-  }
-
   /** The size above which a snapshot gets a file. */
   get maxInlineBytes(): number {
-    return this.isEnabled ? this.#options.fileSystem.maxInlineBytes : Infinity
+    return this.#options.fileSystem.maxInlineBytes
   }
 
   /** `checkDatabase` rejects if the commit would fail, so that the file stays temporary in that case. */
@@ -143,7 +137,7 @@ export class SnapshotFiles {
     addTo(this.#index, this.#group, generation)
     const file = await this.#attempt(() => fileSystem.create(temporary))
     const write = async (bytes: Uint8Array, position: number): Promise<void> => {
-      await this.checkSpace(position + bytes.byteLength, isDisposable, bytes.byteLength)
+      await this.#checkSpace(position + bytes.byteLength, isDisposable, bytes.byteLength)
       await file.append(bytes)
     }
     const sync = async (): Promise<void> => (fsync ? await file.sync() : undefined)
@@ -174,20 +168,11 @@ export class SnapshotFiles {
    * Rejects if a snapshot must not grow to `bytes`. It cannot simply be written until the disk is full,
    * because the database accepts no write after a failed one.
    */
-  async checkSpace(bytes: number, isDisposable: boolean, unwrittenBytes = 0): Promise<void> {
+  async #checkSpace(bytes: number, isDisposable: boolean, unwrittenBytes: number): Promise<void> {
     const { location, fileSystem } = this.#options
     const space = await fileSystem.space()
     if (space !== null)
       checkSpaceForSnapshot(location, space, bytes, isDisposable ? 2 : 1 / 4, unwrittenBytes)
-  }
-
-  /** Rejects unless a snapshot of `bytes` can be moved into the database, whose compactions copy it. */
-  async checkSpaceForMove(bytes: number): Promise<void> {
-    const { location, fileSystem } = this.#options
-    const space = await fileSystem.space()
-    if (space === null || space.blocks === 0 || space.bavail * space.bsize >= 3 * bytes) return
-    const message = `needs ${3 * bytes} free bytes to move a snapshot into the database; free that space, or open it without snapshotFiles: false`
-    throw new StorageError('IO_FAILED', message, { location })
   }
 
   /** Rejects if the file is missing or does not match its record. Returns false for a lost disposable one. */

@@ -48,8 +48,7 @@ export async function openSnapshots(parts: Dependencies): Promise<Snapshots> {
   const kept = newest?.generation ?? 0
   const used = Math.max(last === undefined ? 0 : numberIn(last), kept)
   const { file = null, bytes = 0 } = newest ?? {}
-  const isUnwanted = file?.isDisposable === true && !files.isEnabled
-  if (file !== null && (isUnwanted || !(await files.verify(kept, bytes, file)))) {
+  if (file !== null && !(await files.verify(kept, bytes, file))) {
     await writes.write((batch) => batch.deleteRecord(SNAPSHOT_KEY))
     newest = null
   }
@@ -58,12 +57,7 @@ export async function openSnapshots(parts: Dependencies): Promise<Snapshots> {
   if (used > kept) collector.add(chunkKeys(kept + 1, used + 1))
   // A file that could not be deleted must not be taken for that of a new snapshot.
   const next = Math.max(used, files.lastGeneration) + 1
-  const snapshots = new SnapshotManager(new LevelSnapshots(parts, next), newest)
-  if (newest?.file && !files.isEnabled) {
-    await files.checkSpaceForMove(bytes)
-    await snapshots.write(newest.meta, files.read(kept, bytes, false))
-  }
-  return snapshots
+  return new SnapshotManager(new LevelSnapshots(parts, next), newest)
 }
 
 /**
@@ -87,7 +81,7 @@ class LevelSnapshots implements SnapshotMedium<SnapshotRecord> {
     const { files } = this.#parts.database
     const checkDatabase = (): Promise<void> => this.#parts.writes.write(() => {})
     const generation = this.#nextGeneration++
-    const inline = new ChunkWriter({ ...this.#parts, generation, isDisposable })
+    const inline = new ChunkWriter({ ...this.#parts, generation })
     let output: SnapshotOutput = inline
     return {
       async add(chunk) {

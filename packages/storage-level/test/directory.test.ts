@@ -171,7 +171,3 @@ describe('an error of the engine', () => {
     await expect(open()).rejects.toThrow('no space left')
   })
 })
-
-test('snapshot files are enabled by default', async () => {
-  expect((await open()).files.isEnabled).toBe(true)
-})

@@ -75,19 +75,6 @@ export function testEachStep(fault: Fault): void {
           expect(disk.fileNames).toHaveLength(bytes > MAX_INLINE_BYTES ? 1 : 0)
         })
       }))
-
-    test('a snapshot survives its move into the database', () =>
-      onEachStep(async (disk, steps) => {
-        const options = { snapshotFiles: false }
-        await session(disk, (storage) => writeSnapshot(storage, 100))
-        await steps.run(() => session(disk, idle, options))
-        await session(
-          disk,
-          async (storage) => expect(await readSnapshot(storage)).toBe(100),
-          options,
-        )
-        expect(disk.fileNames).toEqual([])
-      }))
   })
 
   test('a snapshot is rejected with IO_FAILED', () =>

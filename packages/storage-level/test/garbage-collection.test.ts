@@ -8,6 +8,7 @@ import { ClassicLevel } from 'classic-level'
 import { afterEach, beforeEach, expect, test, vi } from 'vitest'
 import { openDirectory } from '../src/directory.ts'
 import type { Engine as StorageEngine } from '../src/engine.ts'
+import { fileSystemAt } from '../src/file-system.ts'
 import { CHUNK_KEYS, chunkKey, entryKeys, numberIn } from '../src/keys.ts'
 import { LevelStorage } from '../src/level-storage.ts'
 import { entries as entriesOf, idle, MemoryDisk } from './memory-disk.ts'
@@ -31,7 +32,7 @@ function open(): LevelStorage {
     openDirectory(location, {
       fsync: false,
       createIfMissing: true,
-      snapshotFiles: false,
+      fileSystem: { ...fileSystemAt(location), maxInlineBytes: Infinity },
       createEngine,
     }),
   )

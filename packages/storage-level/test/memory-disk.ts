@@ -15,7 +15,7 @@ type Row = [key: Uint8Array, value: Uint8Array]
 
 export interface OpenOptions {
   readonly fsync?: boolean
-  readonly snapshotFiles?: boolean
+  readonly maxInlineBytes?: number
   readonly writeBufferBytes?: number
 }
 
@@ -178,12 +178,16 @@ export class MemoryDisk {
 
   async openDatabase({
     fsync = true,
-    snapshotFiles = true,
+    maxInlineBytes = this.fileSystem.maxInlineBytes,
     writeBufferBytes,
   }: OpenOptions = {}): Promise<Database> {
-    const { engine, fileSystem } = this
+    const { engine } = this
     await engine.open()
-    const options = { location: 'memory', fileSystem, fsync, isEnabled: snapshotFiles }
+    const options = {
+      location: 'memory',
+      fileSystem: { ...this.fileSystem, maxInlineBytes },
+      fsync,
+    }
     const files = SnapshotFiles.of(options, this.fileNames)
     const database = new Database('memory', engine, { sync: fsync, files, writeBufferBytes })
     if (this.table.rows(BOUNDS_KEYS).length === 0)

@@ -1,4 +1,5 @@
 import { kvStateMachine, startKvStore } from '@coracle/kv-state-machine'
+import type { Storage } from '@coracle/raft-core'
 import { startGroupHost } from '@coracle/raft-core/groups'
 import {
   type Files,
@@ -11,7 +12,12 @@ import {
 import { format, testReleasedFormats } from '@coracle/tooling-vitest/released-formats'
 import { tcpTransport } from '@coracle/transport-tcp'
 import { ClassicLevel } from 'classic-level'
+import { openDirectory } from '../src/directory.ts'
+import { WRITE_BUFFER_BYTES } from '../src/engine.ts'
+import { fileSystemAt } from '../src/file-system.ts'
 import { levelStorage, sharedLevelStorage, type SharedLevelStorage } from '../src/index.ts'
+import { LevelStorage } from '../src/level-storage.ts'
+import { createEngine } from '../src/options.ts'
 
 /** A snapshot of this size has two chunks, and gets its own file by default. */
 const LARGE_BYTES = 300_000
@@ -36,12 +42,24 @@ function recordsAndSnapshots(files: Files) {
   })
 }
 
-function nodeDirectory(options: { readonly snapshotFiles?: boolean }) {
-  const open = (location: string) => levelStorage({ location, fsync: false, ...options })
+const openNode = (location: string) => levelStorage({ location, fsync: false })
+
+/** Writes as a release up to 2.0 did with `snapshotFiles: false`. */
+const openWithoutFiles = (location: string) =>
+  new LevelStorage(() =>
+    openDirectory(location, {
+      fsync: false,
+      createIfMissing: true,
+      createEngine: (path) => createEngine(path, null, WRITE_BUFFER_BYTES),
+      fileSystem: { ...fileSystemAt(location), maxInlineBytes: Infinity },
+    }),
+  )
+
+function nodeDirectory(open: (location: string) => Storage) {
   return format({
     sample: storageSample(LARGE_BYTES),
     write: (sample) => filesWrittenBy((location) => writeStorageSample(open(location), sample)),
-    read: (files) => withFiles(files, (location) => readStorageSample(open(location))),
+    read: (files) => withFiles(files, (location) => readStorageSample(openNode(location))),
     pinned: recordsAndSnapshots,
   })
 }
@@ -116,8 +134,8 @@ const hostDirectory = format({
 })
 
 testReleasedFormats(import.meta.url, {
-  'directory with a snapshot file': { ...nodeDirectory({}), ...WITH_CHECKSUM },
-  'directory with snapshot chunks': nodeDirectory({ snapshotFiles: false }),
+  'directory with a snapshot file': { ...nodeDirectory(openNode), ...WITH_CHECKSUM },
+  'directory with snapshot chunks': nodeDirectory(openWithoutFiles),
   'shared directory': { ...sharedDirectory, ...WITH_CHECKSUM },
   'host directory': hostDirectory,
 })

@@ -1,5 +1,4 @@
 import { randomBytes } from 'node:crypto'
-import type { StatsFs } from 'node:fs'
 import {
   copyFile,
   mkdtemp,
@@ -212,50 +211,11 @@ test('a process that finds the directory locked deletes no file', async () => {
   await expectSnapshot(storage, LARGE)
 })
 
-describe('snapshotFiles: false', () => {
-  test('moves a snapshot into the database, in the format of 0.8', async () => {
-    await store(levelStorage({ location }), LARGE)
-    await expect(readRecordAsBefore()).rejects.toMatchObject({ code: 'CORRUPT' })
-    {
-      await using storage = levelStorage({ location, snapshotFiles: false })
-      expect((await storage.load()).snapshot).toEqual(META)
-    }
-    expect(await snapshotFiles()).toEqual([])
-    expect(await readRecordAsBefore()).toEqual({ chunkCount: 3 })
-    await using storage = levelStorage({ location })
-    await storage.load()
-    await expectSnapshot(storage, LARGE)
-  })
-
-  test('deletes a disposable snapshot', async () => {
-    await store(levelStorage({ location }), LARGE, true)
-    await using storage = levelStorage({ location, snapshotFiles: false })
-    expect([(await storage.load()).snapshot, await snapshotFiles()]).toEqual([null, []])
-  })
-
-  test('rejects before it writes a snapshot that may not fit', async () => {
-    await store(levelStorage({ location }), LARGE)
-    const space = { blocks: 2 ** 30, bavail: 2 * LARGE.length, bsize: 1 } as StatsFs
-    vi.mocked(statfs).mockResolvedValue(space)
-    await using storage = levelStorage({ location, snapshotFiles: false })
-    await expect(storage.load()).rejects.toThrow('needs 1800000 free bytes')
-    expect(await snapshotFiles()).toEqual(['snapshot-1.data'])
-  })
-
-  test('moves the snapshots of groups that are not opened', async () => {
-    {
-      await using disk = sharedLevelStorage({ location })
-      for (const name of ['a', 'b']) await store(disk.group(name), LARGE)
-    }
-    await using disk = sharedLevelStorage({ location, snapshotFiles: false })
-    await disk.list()
-    expect(await snapshotFiles()).toEqual([])
-    await using storage = disk.group('b')
-    await storage.load()
-    await expectSnapshot(storage, LARGE)
-    await write(storage, LARGE)
-    expect(await snapshotFiles()).toEqual([])
-  })
+test('snapshotFiles: false is accepted without a warning, and has no effect', async () => {
+  const onWarning = vi.fn()
+  await store(levelStorage({ location, snapshotFiles: false, onWarning }), LARGE)
+  expect(await snapshotFiles()).toEqual(['snapshot-1.data'])
+  expect(onWarning).not.toHaveBeenCalled()
 })
 
 describe('a shared directory', () => {
@@ -293,12 +253,6 @@ describe('a shared directory', () => {
     await expect(b.load()).rejects.toMatchObject({ code: 'CORRUPT' })
     await using c = disk.group('c')
     expect((await c.load()).lastIndex).toBe(0)
-  })
-
-  test('rejects snapshotFiles: false if a corrupt group would keep its file', async () => {
-    await truncate(join(location, FILES[0]), 5)
-    await using disk = sharedLevelStorage({ location, snapshotFiles: false })
-    await expect(disk.list()).rejects.toMatchObject({ code: 'CORRUPT' })
   })
 
   test('changes no file after it is closed, although a group is still open', async () => {

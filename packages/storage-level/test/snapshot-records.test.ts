@@ -4,7 +4,7 @@ import { bootstrapMembership, ORIGIN, type Storage } from '@coracle/raft-core'
 import { SnapshotFileWriter } from '@coracle/raft-core/internal'
 import { beforeEach, describe, expect, test, vi } from 'vitest'
 import { sharedStorageOn } from '../src/internal.ts'
-import { CHUNK_KEYS, chunkKey, chunkKeys, SNAPSHOT_KEY } from '../src/keys.ts'
+import { CHUNK_KEYS, chunkKey, SNAPSHOT_KEY } from '../src/keys.ts'
 import { removeTemporaryFiles } from '../src/snapshot-files.ts'
 import { entries, idle, MemoryDisk, readSnapshot, writeSnapshot } from './memory-disk.ts'
 
@@ -29,7 +29,7 @@ async function writeUnfinished(storage: Storage, bytes: number): Promise<void> {
 }
 
 describe('a snapshot in the database', () => {
-  const load = () => disk.load({ snapshotFiles: false })
+  const load = () => disk.load({ maxInlineBytes: Infinity })
 
   test.each([
     [0, 0],
@@ -40,21 +40,6 @@ describe('a snapshot in the database', () => {
     await writeSnapshot(storage, bytes)
     expect(chunks()).toHaveLength(count)
     expect(await readSnapshot(storage)).toBe(bytes)
-  })
-
-  test.each([
-    [true, 4 * CHUNK],
-    [false, CHUNK / 2],
-  ])('(disposable: %s) needs %i free bytes after two chunks', async (isDisposable, reserve) => {
-    const storage = await load()
-    disk.setFreeBytes(reserve)
-    await writeSnapshot(storage, 2 * CHUNK + 1, isDisposable)
-    disk.setFreeBytes(reserve - 2)
-    const writing = writeSnapshot(storage, 2 * CHUNK + 2, isDisposable)
-    await expect(writing).rejects.toMatchObject(DISK_FULL)
-    expect(chunks()).toEqual([1, 1, 1])
-    expect(disk.compactions.at(-1)).toEqual(chunkKeys(2, 3))
-    expect(await readSnapshot(storage)).toBe(2 * CHUNK + 1)
   })
 
   test('has chunks of 256 KiB, however its stream is divided', async () => {
@@ -68,13 +53,6 @@ describe('a snapshot in the database', () => {
     await writeSnapshot(await load(), 5)
     disk.table.set(chunkKey(2 ** 52, 0).subarray(0, 3), Uint8Array.of(0))
     expect(await readSnapshot(await load())).toBe(5)
-  })
-
-  test('forces no compaction after an error other than a full disk', async () => {
-    const storage = await load()
-    disk.failNext('space')
-    await expect(writeSnapshot(storage, CHUNK + 1)).rejects.toThrow('input/output error')
-    expect(disk.compactions).toEqual([])
   })
 
   test('is discarded without I/O if none of it was written', async () => {
@@ -289,24 +267,6 @@ describe('a snapshot file', () => {
     disk.table.set(chunkKey(1, 0), Uint8Array.of(0))
     await writeSnapshot(await disk.load(), 200)
     expect(await readSnapshot(await disk.load())).toBe(200)
-  })
-
-  test.each([
-    ['three times its size is free', { blocks: 1_000, bavail: 3, bsize: 100 }],
-    ['the file system reports no size', { blocks: 0, bavail: 0, bsize: 0 }],
-    ['the free space is unknown', null],
-  ])('is moved into the database if %s', async (_, space) => {
-    await writeSnapshot(await disk.load(), 100)
-    disk.space = space
-    expect(await readSnapshot(await disk.load({ snapshotFiles: false }))).toBe(100)
-    expect(disk.fileNames).toEqual([])
-  })
-
-  test('is not moved into the database with less space', async () => {
-    await writeSnapshot(await disk.load(), 100)
-    disk.setFreeBytes(298)
-    const loading = disk.load({ snapshotFiles: false })
-    await expect(loading).rejects.toMatchObject({ code: 'IO_FAILED', location: 'memory' })
   })
 })
 

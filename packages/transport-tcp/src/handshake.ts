@@ -31,7 +31,7 @@ export interface Hello {
   readonly purpose: Purpose
   readonly minVersion: number
   readonly maxVersion: number
-  /** An id that changes each time the sender starts. Omitted by earlier releases. */
+  /** An id that changes each time the sender starts. Optional in the protocol. */
   readonly incarnation?: string
 }
 
@@ -44,10 +44,7 @@ export interface Welcome {
   readonly id: NodeId
   readonly version: number
   readonly refused: string | null
-  /**
-   * Whether the server accepts a separate connection for bulk messages. Omitted by earlier
-   * releases.
-   */
+  /** Whether the server accepts a separate connection for bulk messages. Default false. */
   readonly offersBulk?: boolean
 }
 

@@ -56,14 +56,11 @@ export class StoreClient implements KvClient {
   async put(
     ...[key, value, { previous = false, lease } = {}]: Parameters<KvClient['put']>
   ): ReturnType<KvClient['put']> {
-    const { revision } = await this.call('put', [key, value, lease])
-    return { revision, previous: previous ? await this.#valueBefore(key, revision) : null }
+    return await this.call('put', [key, value, lease, previous])
   }
 
-  async delete(key: string): ReturnType<KvClient['delete']> {
-    const { deleted, revision } = await this.call('delete', [key])
-    const previous = deleted === 0 ? null : await this.#valueBefore(key, revision)
-    return { previous: previous === null ? [] : [previous] }
+  delete(key: string): ReturnType<KvClient['delete']> {
+    return this.call('delete', [key])
   }
 
   txn(txn: KvTxn): Promise<KvTxnOutcome> {
@@ -83,13 +80,6 @@ export class StoreClient implements KvClient {
       } catch (error) {
         await backOff(error)
       }
-  }
-
-  /** Reads the previous value from the history, because members of 1.0 do not return it. */
-  #valueBefore(key: string, revision: number): Promise<KvPair | null> {
-    return this.call('get', [key, revision - 1]).catch((error: unknown) =>
-      throwWith('unknown', error),
-    )
   }
 
   async *#lines(name: string, args: unknown, signal: AbortSignal): AsyncGenerator<string> {

@@ -14,7 +14,7 @@ async function started(size: number, strictReconfigCheck = true): Promise<RealCl
   const cluster = await startRealCluster(
     { cluster: { id: 1n, strictReconfigCheck, maxLearners: 3 } },
     // As in the server, which adds voters directly.
-    { ids: ALL.slice(0, size), trustsEmptyStorage: true },
+    { ids: ALL.slice(0, size), foundsWithMajority: true },
   )
   for (const { id, node } of cluster.members)
     await node.propose(

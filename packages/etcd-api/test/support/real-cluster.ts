@@ -40,7 +40,7 @@ export interface RealCluster extends AsyncDisposable {
 /** The ids of the initial members, and options for their Raft nodes. */
 export interface InitialCluster extends Pick<
   StartNodeOptions<KvResult>,
-  'snapshotEntries' | 'keepEntries' | 'electionTicks' | 'trustsEmptyStorage'
+  'snapshotEntries' | 'keepEntries' | 'electionTicks' | 'foundsWithMajority'
 > {
   readonly ids?: readonly string[]
 }

@@ -814,7 +814,7 @@ export interface LimitsRequest {}
 export interface LimitsResponse {
   readonly max_txn_ops: number
   readonly max_request_bytes: number
-  /** Whether a login can replicate only the digest of its token. Members of release 1.0 omit this. */
+  /** Always true. Without it, a member of 2.0 writes login tokens to the log. */
   readonly token_digests: boolean
 }
 

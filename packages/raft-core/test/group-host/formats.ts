@@ -31,6 +31,11 @@ function namesIn(documents: readonly string[]): Record<string, true> {
   return Object.fromEntries(names.map((name) => [name, true]))
 }
 
+/** Omits `predatesHost`, which is no longer written if it is false. Every release accepts that. */
+function required({ '"predatesHost":': _, ...names }: Record<string, true>): Record<string, true> {
+  return names
+}
+
 async function changeGroups(hosts: Hosts): Promise<void> {
   const a = hosts.at('a')
   for (const name of ['deleted', 'reused']) {
@@ -90,9 +95,11 @@ const recordsAndRequests = format({
   },
   pinned: ({ directories, requests }) => ({
     process: namesIn(directories.map(({ process }) => process.record!)),
-    groups: namesIn(directories.flatMap(({ groups }) => groups.map(({ record }) => record!))),
+    groups: required(
+      namesIn(directories.flatMap(({ groups }) => groups.map(({ record }) => record!))),
+    ),
     // Release 1.0 serves `move` and `setMembers` alike.
-    requests: namesIn(requests.map((each) => each.replace('"setMembers"', '"move"'))),
+    requests: required(namesIn(requests.map((each) => each.replace('"setMembers"', '"move"')))),
   }),
 })
 
@@ -110,6 +117,7 @@ const rollbackFields = format({
     const records = saves.flatMap(({ mock }) => mock.calls.map(([, { record }]) => record!))
     return { process, groups: namesIn(records), requests: namesIn(requestsIn(packets)) }
   },
+  pinned: ({ process, groups, requests }) => [process, groups, requests].map(required),
 })
 
 const stamp = format({

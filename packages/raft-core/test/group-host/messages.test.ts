@@ -4,7 +4,7 @@ import type { GroupOptions } from '../../src/group-host/index.ts'
 import type { Heartbeat } from '../../src/messages.ts'
 import { Kind } from '../../src/shared-transport/packets.ts'
 import { pass, until } from '../shared-transport/network.ts'
-import { FIXED, Hosts, startRoom } from './hosts.ts'
+import { Hosts, startRoom } from './hosts.ts'
 import { peersOf, running, view } from './reports.ts'
 import { type Options, ScriptedPeer, startMember, startScripted } from './scripted-peer.ts'
 
@@ -100,54 +100,15 @@ test.each([
   expect(started).toEqual(expected)
 })
 
-describe('a process without a host', () => {
-  async function startMixed() {
-    const hosts = new Hosts(['a', 'b'])
-    const b = new ScriptedPeer(hosts, 'b', false)
-    await b.started
-    const a = await hosts.start('a')
-    await until(() => a.status().peers[0]?.state === 'up')
-    return { hosts, a, b }
-  }
-  const record = (hosts: Hosts) => JSON.parse(hosts.directory('a').groups.get('room')!.record!)
-
-  test('creates only a first replica, which cannot have voted', async () => {
-    const { hosts, a, b } = await startMixed()
-    const vote = {
-      type: 'pre-vote',
-      from: 'b',
-      to: 'a',
-      address: 'b',
-      term: 9,
-      lastLog: { term: 2, index: 5 },
-      clusterId: 1,
-    } as const
-    await b.send(vote)
-    await b.send(heartbeat(0), 1)
-    expect(a.list()).toEqual([])
-    await pass(1_000)
-    await b.send(heartbeat(0))
-    expect(record(hosts)).toMatchObject({ generation: 0, state: 'live', predatesHost: true })
-    expect(a.status().starting).toBe(0)
-  })
-
-  test('neither brings back a deleted group, nor joins a later one of its name', async () => {
-    const { a, b } = await startMixed()
-    await a.create('room', ['a'], FIXED)
-    await a.delete('room')
-    await b.send(heartbeat(0))
-    await expect(a.create('room', ['a', 'b'], FIXED)).rejects.toThrow('and b does not')
-    expect(a.list()).toEqual([])
-  })
-
-  test.each(['a', 'ab'])(
-    'makes a group of %s count as unmarked only if it is a member',
-    async (members) => {
-      const { hosts, a } = await startMixed()
-      await a.create('room', members.split(''), FIXED)
-      expect(record(hosts).predatesHost).toBe(members === 'ab')
-    },
-  )
+test('a process without a host cannot make a host create a replica', async () => {
+  const hosts = new Hosts(['a', 'b'])
+  const b = new ScriptedPeer(hosts, 'b', false)
+  await b.started
+  const a = await hosts.start('a')
+  await until(() => a.status().peers[0]?.state === 'up')
+  await b.send(heartbeat(0))
+  await pass(10_000)
+  expect(a.list()).toEqual([])
 })
 
 test.each<[string, Partial<Heartbeat>, boolean]>([

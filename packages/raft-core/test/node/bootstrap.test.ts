@@ -5,7 +5,7 @@ import { watchOutcome, World } from '../support/world.ts'
 
 const three = { membership: voters('a', 'b', 'c') }
 /** Lets a majority bootstrap, as in the server. */
-const trusting = { trustsEmptyStorage: true }
+const trusting = { foundsWithMajority: true }
 const peer = (id: string) => ({ id, address: `at-${id}` })
 const roles = (world: World, ...ids: string[]) => ids.map((id) => world.at(id).node.status().role)
 

@@ -31,7 +31,7 @@ describe('cluster id isolation', () => {
   test.each(['add-voter', 'add-learner'] as const)(
     "adding a node from another cluster does not overwrite that node's data (%s)",
     async (type) => {
-      await using world = await separateClusters({ trustsEmptyStorage: type === 'add-voter' })
+      await using world = await separateClusters({ foundsWithMajority: type === 'add-voter' })
       const [a, b] = [world.at('a'), world.at('b')]
       const before = [...b.machine.state]
       watchOutcome(a.node.changeMembership([{ type, peer: { id: 'b', address: 'at-b' } }]))
@@ -61,7 +61,7 @@ describe('cluster id isolation', () => {
   })
 
   test('adding a node from another cluster fails with a descriptive error', async () => {
-    await using world = await separateClusters({ trustsEmptyStorage: true })
+    await using world = await separateClusters({ foundsWithMajority: true })
     const peer = { id: 'b', address: 'at-b' }
     const changed = watchOutcome(world.at('a').node.changeMembership([{ type: 'add-voter', peer }]))
     await world.tick(100)
@@ -92,7 +92,7 @@ describe('cluster id isolation', () => {
     world.isolate('c')
     for (const id of ['a', 'b']) {
       await world.at(id).node[Symbol.asyncDispose]()
-      await world.start(id, { membership: voters('a', 'b', 'c'), trustsEmptyStorage: true })
+      await world.start(id, { membership: voters('a', 'b', 'c'), foundsWithMajority: true })
     }
     await world.elect('a')
     world.heal()

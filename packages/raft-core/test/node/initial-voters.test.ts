@@ -8,7 +8,7 @@ import { watchOutcome, World } from '../support/world.ts'
 const three = { membership: voters('a', 'b', 'c') }
 const five = { membership: voters('a', 'b', 'c', 'd', 'e') }
 /** Lets a majority bootstrap, as in the server. */
-const trusting = { trustsEmptyStorage: true }
+const trusting = { foundsWithMajority: true }
 const contacts = three.membership.peers
 
 /** Starts one node for each letter of a key. */

@@ -23,7 +23,7 @@ describe.each(MISTAKES)('a member with %s', (_, mistaken, pattern) => {
 
   test('causes a warning at each start, until it is removed', async () => {
     // Otherwise, the cluster would wait for that member.
-    const options = { membership: [...three, mistaken], trustsEmptyStorage: true }
+    const options = { membership: [...three, mistaken], foundsWithMajority: true }
     await using world = await World.of(['a', 'b', 'c'], options)
     expect(world.at('a').warnings).toEqual(warning)
     expect((await world.restart('b')).warnings).toEqual(warning)

@@ -123,12 +123,12 @@ describe('a node that has lost acknowledged entries', () => {
     await using world = new World()
     const early = heartbeat({ from: 'a', to: 'b', term: 3, commit: 9 })
     world.transportTraits = { start: async (handlers) => handlers.onMessage(early) }
-    const { node, storage } = await world.start('b', { membership, trustsEmptyStorage: true })
+    const { node, storage } = await world.start('b', { membership, foundsWithMajority: true })
     const clearRejection = tokenIn(await node.stopped)
     world.transportTraits = {}
     await expect(world.restart('b')).rejects.toThrow('marked as rejected')
     expect(storage.disk.owner?.node).toBe('b')
-    const restarted = await world.restart('b', { clearRejection, trustsEmptyStorage: true })
+    const restarted = await world.restart('b', { clearRejection, foundsWithMajority: true })
     expect(restarted.node.status()).toMatchObject({ term: 3, commitIndex: 1, lastIndex: 1 })
   })
 

@@ -239,8 +239,8 @@ test('members that the restore has skipped elect no leader, and advise a recover
 
 test('an empty member joins the cluster of its snapshot, even if another leader contacts it', async () => {
   await using world = new World()
-  const a = await world.start('a', { trustsEmptyStorage: true }, await restore('a'))
-  const { storage, node } = await world.start('c', { membership, trustsEmptyStorage: true })
+  const a = await world.start('a', { foundsWithMajority: true }, await restore('a'))
+  const { storage, node } = await world.start('c', { membership, foundsWithMajority: true })
   storage.snapshotWrites.isShut = true
   await world.elect('a')
   await world.tick(3)
@@ -349,7 +349,7 @@ test.each(['membership', 'contacts'])(
       code: 'WRONG_STORAGE',
       message: advice,
     })
-    const trusting = { [option]: membership, trustsEmptyStorage: true }
+    const trusting = { [option]: membership, foundsWithMajority: true }
     expect((await world.start('a', trusting, disk)).warnings).toEqual([advice])
   },
 )

@@ -241,7 +241,7 @@ describe('thesis 4.1 change validation', () => {
 })
 
 describe('add-voter on nodes that trust an empty storage', () => {
-  const trusting = { trustsEmptyStorage: true }
+  const trusting = { foundsWithMajority: true }
 
   test.each(['b', 'd'])('is rejected for the existing member %s', (id) => {
     const a = server({ members: withLearners('d') }, trusting)
@@ -468,7 +468,7 @@ describe('membership persistence', () => {
   })
 
   test('a server that trusts an empty storage keeps the membership of its first start', () => {
-    const options = { disk: new Disk(), trustsEmptyStorage: true }
+    const options = { disk: new Disk(), foundsWithMajority: true }
     const first = new Server({ ...options, membership: voters('a', 'b', 'c') })
     expect(first.raft.membershipIndex).toBe(1)
     const again = new Server({ ...options, membership: voters('a', 'x') })

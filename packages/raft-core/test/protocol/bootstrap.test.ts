@@ -97,7 +97,7 @@ describe('a new node', () => {
 })
 
 test('a majority bootstraps a cluster if it trusts an empty storage, and a late member joins', () => {
-  const cluster = new Cluster(['a', 'b', 'c'], { trustsEmptyStorage: true })
+  const cluster = new Cluster(['a', 'b', 'c'], { foundsWithMajority: true })
   cluster.isolate('c')
   cluster.elect('a')
   cluster.propose('a', 'x')
@@ -137,11 +137,11 @@ describe('a new node that has learned of an existing cluster', () => {
     [1, true, false],
     [2, true, true],
   ])(
-    'votes for a candidate with %i entries (trustsEmptyStorage: %s): %s',
-    (index, trustsEmptyStorage, granted) => {
+    'votes for a candidate with %i entries (foundsWithMajority: %s): %s',
+    (index, foundsWithMajority, granted) => {
       const request = { from: 'c', term: 2, last: [1, index] } as const
       for (const message of [preVote(request), requestVote(request)])
-        expect(blocked({ trustsEmptyStorage }).receive(message)).toMatchObject([{ granted }])
+        expect(blocked({ foundsWithMajority }).receive(message)).toMatchObject([{ granted }])
     },
   )
 

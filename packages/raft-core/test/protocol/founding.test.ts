@@ -73,7 +73,7 @@ describe.each([preVote, requestVote])('a vote (%#)', (request) => {
   })
 
   test('of an empty node that trusts its storage is granted to a member of a founded cluster', () => {
-    const a = new Server({ membership, trustsEmptyStorage: true })
+    const a = new Server({ membership, foundsWithMajority: true })
     expect(isGranted(a.receive(CANDIDATES['a member of a founded cluster']))).toBe(true)
   })
 

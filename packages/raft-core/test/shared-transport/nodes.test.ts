@@ -16,7 +16,7 @@ import { COMMAND, counter, createCluster, IDS, membershipOf, throttle } from './
 import { pass, until, virtualTime } from './network.ts'
 
 /** Lets a majority create a group, as under a group host. */
-const HOSTED = { trustsEmptyStorage: true }
+const HOSTED = { foundsWithMajority: true }
 
 test('groups with different members keep their commands apart, and change independently', async () => {
   const { a, b, c, startGroup } = createCluster()

@@ -16,7 +16,7 @@ export class ScenarioError extends Error {
  *
  * | command | description |
  * |---|---|
- * | `nodes a b c [option=value …]` | starts a cluster with these initial members; `a.option=value` applies only to `a`; `trustsEmptyStorage=true` gives the paper's rules, in which a majority starts a cluster and `add-voter` is allowed |
+ * | `nodes a b c [option=value …]` | starts a cluster with these initial members; `a.option=value` applies only to `a`; `foundsWithMajority=true` gives the paper's rules, in which a majority starts a cluster and `add-voter` is allowed |
  * | `stranger d` | starts an empty node, which waits to be added |
  * | `quietly …` | runs a command without output |
  * | `elect a` | makes `a` the leader, without output |

@@ -325,10 +325,8 @@ export class SharedDirectory implements GroupCatalog {
     try {
       await openSnapshots({ database, writes: await WriteSequence.open(database), collector })
     } catch (error) {
-      // The group's own `load` reports corruption, which must not stop the other groups. But a file that
-      // cannot be moved would make release 0.8 reject them all.
-      if (!(error instanceof StorageError && error.code === 'CORRUPT' && files.isEnabled))
-        throw error
+      // The group's own `load` reports corruption, which must not stop the other groups.
+      if (!(error instanceof StorageError && error.code === 'CORRUPT')) throw error
     } finally {
       await collector.stop()
     }

@@ -114,11 +114,7 @@ export function sharedStorageOn(engine: Engine, fileSystem?: FileSystem): Shared
   return sharedStorage(async () => {
     const location = 'memory'
     const files =
-      fileSystem &&
-      SnapshotFiles.of(
-        { location, fileSystem, fsync: true, isEnabled: true },
-        await fileSystem.list(),
-      )
+      fileSystem && SnapshotFiles.of({ location, fileSystem, fsync: true }, await fileSystem.list())
     const database = new Database(location, engine, { sync: true, files })
     const isNew = (await database.keys(BOUNDS_KEYS, { limit: 1 })).length === 0
     if (isNew) await database.write((batch) => WriteSequence.create(batch))

@@ -48,7 +48,7 @@ export async function findJoinRejection(
     return requiresAuth && !context.stateMachine.auth.enabled ? JOIN_OPEN : null
   }
   if (decision === false) return { code: notLeader.code, message: notLeader.message }
-  // A join by release 1.0 looks like a request that 2.0 forwards.
+  // A join without credentials looks like a request that 2.0 forwards.
   if (!hasCredentials && (await hasOlderMember(context))) return null
   return decision === 'denied' ? JOIN_DENIED : { code: notLeader.code, message: notLeader.message }
 }

@@ -16,7 +16,7 @@ import type { ClusterView } from './protocol.ts'
 
 const INTERVAL_MS = 500
 
-/** Older releases print this after "was restored from". */
+/** Members store and compare this text, so it must not change. */
 const PASSWORD_ORIGIN = 'an empty store with root password fingerprint '
 
 const FILE_PREFIX = ' of file '

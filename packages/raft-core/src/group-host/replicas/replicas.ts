@@ -19,7 +19,6 @@ import {
   NO_RECORD,
 } from '../rules/records.ts'
 import { hasEnded, hasNoWrites, liveView, type Report, reportedPeers } from '../rules/reports.ts'
-import { isWithoutHost, WITHOUT_HOST } from '../rules/without-host.ts'
 import { isQuorum, membersOf } from '../view.ts'
 import { leaderPriorityOf } from './leader-priority.ts'
 import { Replica } from './replica.ts'
@@ -414,7 +413,7 @@ export class Replicas<Group extends HostedGroup> {
   }
 
   /** Handles a Raft message for a replica that is not running, or has not admitted it. */
-  noteContact({ name, from, generation, mayCreate, hadEntries }: Contact): void {
+  noteContact({ name, from, generation, hadEntries }: Contact): void {
     const { spawn, onRollback, options } = this.#context
     const replica = this.get(name)
     const record = this.#recordOf(name)
@@ -425,16 +424,6 @@ export class Replicas<Group extends HostedGroup> {
     if (replica?.isChanging) return
     if (hadEntries && generation > record.generation && !options.allowRollback)
       onRollback(inGroup(name, 'its leader has replicated entries to it, but it has no replica'))
-    else if (!isWithoutHost(this.#context.shared, from)) spawn(name, this.exchange(name, from))
-    // Without a host, the sender cannot check this directory, so its message must rule out earlier votes.
-    else if (mayCreate && generation === 0) spawn(name, this.#joinWithoutHost(name))
-  }
-
-  #joinWithoutHost(name: string): Promise<void> {
-    return this.change(name, async (replica) => {
-      if (replica.record.generation >= 0) return
-      await replica.create(WITHOUT_HOST)
-      replica.start()
-    })
+    else spawn(name, this.exchange(name, from))
   }
 }

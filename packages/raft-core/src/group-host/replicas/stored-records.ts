@@ -4,7 +4,6 @@ import type { Stored } from '../../contracts/storage.ts'
 import { addressKnownToPeers } from '../../node/startup/copy-check.ts'
 import { processOf } from '../../shared-transport/replica-id.ts'
 import type { NodeId } from '../../types.ts'
-import { WITHOUT_HOST } from '../rules/without-host.ts'
 import {
   asLoaded,
   asRemoved,
@@ -23,7 +22,9 @@ export function recordOf(
 ): GroupRecord {
   // A group that was created or deleted without a host has no record.
   const stored: GroupRecord =
-    record === null ? { ...WITHOUT_HOST, deleted: [] } : parseRecord(record)
+    record === null
+      ? { generation: 0, state: 'live', predatesHost: true, deleted: [] }
+      : parseRecord(record)
   if (!hasStorage || stored.state === 'gone') return asRemoved(stored)
   if (stored.state === 'importing') return stored
   // Release 0.9 could begin to recover a replica without loading it.

@@ -5,7 +5,6 @@
  */
 import { formatReplicaId } from '../../shared-transport/replica-id.ts'
 import type { NodeId } from '../../types.ts'
-import { mayHaveVotedWithoutHost } from './without-host.ts'
 import { isSameGroup, isSuperseded } from './identity.ts'
 import {
   asDeleted,
@@ -158,9 +157,10 @@ export function listedGeneration(process: NodeId, record: GroupRecord, report: R
   const { left } = record
   if (left && isSuperseded(view, left)) return -1
   if (left && generation <= record.generation && mayPredateRemoval(view, left)) return -1
-  return mayHaveVotedWithoutHost(report, view, generation) && !report.replica?.leader
-    ? -1
-    : generation
+  // Before it had a host, the receiver may have voted, and then lost its directory unnoticed. It must
+  // not help to elect a leader that lacks its entries.
+  const mayHaveVoted = report.predatesHost === true && generation === 0 && view.cluster !== null
+  return mayHaveVoted && !report.replica?.leader ? -1 : generation
 }
 
 /**

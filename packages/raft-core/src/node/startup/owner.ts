@@ -62,7 +62,7 @@ export function checkStateOwner(stored: Stored, state: DurableSnapshotMeta | nul
 
 /**
  * Returns a warning if the storage or a durable state machine lacks a field that `checkOwner` or
- * `checkStateOwner` needs, or null. Adapters for earlier releases lack them, and must still start.
+ * `checkStateOwner` needs, or null. They are optional in the contracts.
  */
 export function findMissingSafeguard(
   { owner }: Stored,
@@ -78,8 +78,7 @@ export function findMissingSafeguard(
     return null
   return (
     "the state machine's snapshot has no clusterId, so the node cannot always detect the state of " +
-    'another cluster: store meta.clusterId, and return it from loadSnapshot. After an upgrade ' +
-    'from release 0.5, this is expected until the next snapshot'
+    'another cluster: store meta.clusterId, and return it from loadSnapshot'
   )
 }
 

@@ -52,7 +52,7 @@ interface Options {
   readonly storage: Pick<Storage, 'append'>
   readonly clearRejection?: string | undefined
   readonly rejectionAdvice?: RejectionAdvice | undefined
-  readonly trustsEmptyStorage?: boolean | undefined
+  readonly foundsWithMajority?: boolean | undefined
 }
 
 /** Checks, stores and clears the rejection of one storage. */
@@ -61,11 +61,11 @@ export class RejectionRecord {
   readonly #storage: Pick<Storage, 'append'>
   readonly #override: string | undefined
   readonly #advice: RejectionAdvice
-  readonly #trustsEmptyStorage: boolean
+  readonly #foundsWithMajority: boolean
 
   constructor(options: Options) {
     const { id, storage, clearRejection, rejectionAdvice = NODE_ADVICE } = options
-    this.#trustsEmptyStorage = options.trustsEmptyStorage ?? false
+    this.#foundsWithMajority = options.foundsWithMajority ?? false
     this.#id = id
     this.#storage = storage
     this.#override = clearRejection
@@ -132,7 +132,7 @@ export class RejectionRecord {
     const advice = this.#advice
     const nextStep = `The data is marked as rejected, so every start fails. ${advice[cause]}`
     // See rule 3 in founding.ts.
-    if (cause === 'lost-log' && isEmpty(hardState) && !this.#trustsEmptyStorage)
+    if (cause === 'lost-log' && isEmpty(hardState) && !this.#foundsWithMajority)
       return `${nextStep}. An initial member that has never joined must be replaced too. ${NO_OVERRIDE}`
     const exception =
       cause === 'copy' ? advice.copyException : `If there is no other way, ${ACCEPTS_LOSS}`

@@ -6,8 +6,6 @@ import type { Access } from '../operator/access.ts'
 export interface Cluster extends AsyncDisposable {
   readonly client: EtcdClient
   readonly id: bigint
-  /** The number of members. */
-  readonly size: number
   /** The client URLs of all members. */
   readonly urls: readonly string[]
 }
@@ -18,7 +16,7 @@ export async function connect(access: Access): Promise<Cluster> {
   try {
     const { clusterId: id, members } = await client.members.list({ waitForReady: false })
     const urls = members.flatMap(({ clientUrls }) => clientUrls).sort()
-    return { client, id, size: members.length, urls, [Symbol.asyncDispose]: () => client.close() }
+    return { client, id, urls, [Symbol.asyncDispose]: () => client.close() }
   } catch (error) {
     await client.close()
     throw error
