@@ -14,7 +14,7 @@ import { findInlineCode } from './markdown.js'
 const PAGE =
   /^(README\.md|(packages\/(?!test-)|apps\/)[^/]+\/README\.md|apps\/docs\/(?!operate\/upgrade-(to|from)-).*\.md)$/
 /** example-contexts.ts has the imports that the manual's fragments omit. */
-const EXAMPLE = /^apps\/demo-[^/]+\/src\/|\/example-contexts\.ts$/
+const EXAMPLE = /^apps\/(demo-[^/]+\/src|docs\/examples)\/|\/example-contexts\.ts$/
 const CODE = /\.(tsx?|m?js)$/
 
 const STATIC_IMPORT = /(?:import|export)\s+(?:type\s+)?\{([^}]*)\}\s*from '(@coracle\/[^']+)'/g

@@ -1,7 +1,7 @@
 import { mkdirSync, readdirSync, readFileSync, writeFileSync } from 'node:fs'
 import { dirname, join } from 'node:path'
 import { linksOf } from '../../../tooling/tasks/markdown.js'
-import { isFolder, MANUAL, ROOT, routeOf, SITE, targetOf } from './routes.js'
+import { isFolder, isInSite, MANUAL, ROOT, routeOf, SITE, targetOf } from './routes.js'
 
 /** Copies every repository file that is reachable from the home page into the site. */
 export function copyLinkedFiles() {
@@ -10,7 +10,7 @@ export function copyLinkedFiles() {
     const route = routeOf(path)
     const isPage = route.endsWith('.md')
     const content = isFolder(path) ? listingOf(path) : readFileSync(join(ROOT, path))
-    if (!path.startsWith(MANUAL)) write(join(SITE, isPage ? '' : 'public', route), content)
+    if (!isInSite(path)) write(join(SITE, isPage ? '' : 'public', route), content)
     if (!isPage) continue
     for (const link of linksOf(String(content)))
       reached.add(targetOf(isFolder(path) ? `${path}/index.md` : path, link) ?? path)

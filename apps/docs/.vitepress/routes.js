@@ -21,8 +21,11 @@ export function targetOf(page, link) {
   return existsSync(join(ROOT, path, 'README.md')) ? posix.join(path, 'README.md') : path
 }
 
+/** Whether VitePress reads the file in place. Example files are copied, like other source files. */
+export const isInSite = (path) => path.startsWith(MANUAL) && !path.startsWith(`${MANUAL}examples/`)
+
 export function routeOf(path) {
-  if (path.startsWith(MANUAL)) return path.slice(MANUAL.length).replace(/^README/, 'index')
+  if (isInSite(path)) return path.slice(MANUAL.length).replace(/^README/, 'index')
   if (isFolder(path)) return `${COPIES}${path}/index.md`
   // Browsers download most other types, instead of showing them.
   return /\.(md|png|svg)$/.test(path) ? COPIES + path : `${COPIES}${path}.txt`

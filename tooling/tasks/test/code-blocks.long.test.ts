@@ -5,6 +5,7 @@ import ts from 'typescript'
 import { expect, test } from 'vitest'
 import { findBlocks } from '../markdown.js'
 import { AMBIENT_MODULES, CONTEXTS } from './example-contexts.ts'
+import { readPageWithExamples } from './example-files.ts'
 import {
   folders,
   installedBy,
@@ -75,7 +76,8 @@ function* sourceFiles(page: string): Generator<[string, string]> {
   const imported = readImportedPages(page)
     .flatMap((text) => findBlocks(text, ['ts']))
     .filter((code) => FILE_NAME.test(code))
-  for (const [index, code] of [...findBlocks(readPage(page), ['ts']), ...imported].entries()) {
+  const own = findBlocks(readPageWithExamples(page), ['ts'])
+  for (const [index, code] of [...own, ...imported].entries()) {
     const file = FILE_NAME.exec(code)?.[1]
     if (file !== undefined) {
       yield [`${page}/${file}`, code]

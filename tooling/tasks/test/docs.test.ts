@@ -6,6 +6,7 @@ import { listFiles } from '../files.js'
 import { libraries, publicPackages } from '../libraries.js'
 import { anchorsOf, findInstallLines, linksOf } from '../markdown.js'
 import { forRegistry, LIBRARY_GUIDE } from '../packing/registry-docs.js'
+import { EXAMPLES, findStaleExcerpts, isExcerptOf, linkedExamples } from './example-files.ts'
 
 const root = ROOT.replaceAll('\\', '/')
 const core = 'packages/raft-core/src'
@@ -31,6 +32,27 @@ test('all relative links and anchors resolve', () => {
       .map((link) => `${page}: ${link}`),
   )
   expect(broken).toEqual([])
+})
+
+test('a page links to every example file', () => {
+  const linked = pages.flatMap(linkedExamples)
+  const unlinked = files.filter((file) => file.startsWith(EXAMPLES) && !linked.includes(file))
+  expect(unlinked).toEqual([`${EXAMPLES}tsconfig.json`])
+})
+
+test('every excerpt matches its example file', () => {
+  expect(pages.flatMap(findStaleExcerpts)).toEqual([])
+})
+
+test.each([
+  ['b()\nc()\n', true],
+  ['a()\n// ...\nc()\n', true],
+  ['# ...\nb()\n# ...\n', true],
+  ['a()\nc()\n', false],
+  ['c()\n// ...\na()\n', false],
+  ['b(\n', false],
+])('whether %j is an excerpt of three calls: %s', (excerpt, matches) => {
+  expect(isExcerptOf(excerpt, 'a()\n  b()\n  c()\n')).toBe(matches)
 })
 
 test('the architecture page links to every source directory in raft-core, kv-server and etcd-api', () => {

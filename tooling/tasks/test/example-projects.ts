@@ -3,12 +3,13 @@ import { execFile } from 'node:child_process'
 import { existsSync, readFileSync } from 'node:fs'
 import { mkdir, mkdtemp, rm, symlink, writeFile } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
-import { dirname, join } from 'node:path'
+import { dirname, join, posix } from 'node:path'
 import { fileURLToPath } from 'node:url'
 import { promisify } from 'node:util'
 import { expect, onTestFinished } from 'vitest'
 import { libraries } from '../libraries.js'
 import { findBlocks, findInstallLines } from '../markdown.js'
+import { readPageWithExamples } from './example-files.ts'
 
 export const root: string = fileURLToPath(new URL('../../..', import.meta.url))
 export const folders: ReadonlyMap<string, string> = new Map<string, string>(
@@ -41,15 +42,16 @@ export async function projectWith(names: Iterable<string>): Promise<string> {
 }
 
 /**
- * Compiles the modules of some pages in a new project. A module is a code block that starts with
- * `// NAME.mts`. One that starts with `// NAME.mts, with VARIANT` replaces it if `variant` matches.
+ * Compiles the modules of some pages in a new project. A module is a linked example file, or a code
+ * block that starts with `// NAME.mts`. One that starts with `// NAME.mts, with VARIANT`
+ * replaces it if `variant` matches.
  */
 export async function compileModules(pages: readonly string[], variant?: string): Promise<string> {
-  const text = pages.map(readPage).join('\n')
+  const text = pages.map(readPageWithExamples).join('\n')
   const cwd = await projectWith([...installedBy(text), '@types/node'])
   const files = new Set<string>()
   for (const code of findBlocks(text, ['ts'])) {
-    const [, file = '', own] = /^\/\/ (\w+\.mts)(?:, with (.+))?\n/.exec(code) ?? []
+    const [, file = '', own] = /^\/\/ ([\w-]+\.mts)(?:, with (.+))?\n/.exec(code) ?? []
     if (own !== undefined && own !== variant) continue
     files.add(file)
     await writeFile(join(cwd, file), code)
@@ -63,5 +65,7 @@ export async function compileModules(pages: readonly string[], variant?: string)
 /** Reads the pages whose modules a page imports. It links to them with the module's file name. */
 export function readImportedPages(page: string): string[] {
   const links = readPage(page).matchAll(/\[`[\w-]+\.mts`\]\(([^)#]+\.md)/g)
-  return [...links].map(([, target = '']) => readPage(join(dirname(page), target)))
+  return [...links].map(([, target = '']) =>
+    readPageWithExamples(posix.join(posix.dirname(page), target)),
+  )
 }

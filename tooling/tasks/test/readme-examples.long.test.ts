@@ -7,6 +7,7 @@ import { freePorts } from '@coracle/tooling-test-support'
 import { expect, test } from 'vitest'
 import { findBlocks } from '../markdown.js'
 import { stripTypes } from '../strip-types.js'
+import { linkedExamples, readPageWithExamples } from './example-files.ts'
 import {
   folders,
   installedBy,
@@ -65,12 +66,14 @@ async function withFreePorts(code: string): Promise<string> {
 }
 
 function examplesOf(page: string): Example[] {
-  const text = readPage(page)
+  const text = readPageWithExamples(page)
   const withImports = [text, ...readImportedPages(page)].join('\n')
   const installed = installedBy(withImports)
   const modules = findBlocks(withImports, ['ts']).filter((code) => MODULE.test(code))
-  return findBlocks(text, ['ts'])
-    .filter((code) => !MODULE.test(code) && PROGRAM.test(code))
+  const blocks = findBlocks(text, ['ts']).filter((code) => !MODULE.test(code))
+  const files = linkedExamples(page).filter((file) => file.endsWith('.mts'))
+  return [...blocks, ...files.map(readPage)]
+    .filter((code) => PROGRAM.test(code))
     .map((code) => ({ page, code, installed, modules }))
 }
 
