@@ -96,10 +96,11 @@ test.runIf(isInstalled('promtool'))('promtool accepts the metrics of every membe
 })
 
 test("the manual's alerts use only metrics that a store serves", async () => {
-  const page = await readFile(join(import.meta.dirname, '../../docs/core/metrics.md'), 'utf8')
+  const read = (file: string) => readFile(join(import.meta.dirname, '../../docs', file), 'utf8')
+  const text = (await read('core/metrics.md')) + (await read('examples/core/alerts.yml'))
   const { demo, request } = await startInteractive('--storage=memory')
   const served = await request('GET /metrics')
-  for (const name of page.match(/coracle_(raft|kv)_\w+/g)!)
+  for (const name of text.match(/coracle_(raft|kv)_\w+/g)!)
     expect(served).toContain(`# TYPE ${name} `)
   demo.child.kill('SIGINT')
   await demo.ended

@@ -1,6 +1,6 @@
 /** Records the metrics of nodes in virtual time, and lets promtool evaluate the manual's alerts. */
 import { spawnSync } from 'node:child_process'
-import { mkdtemp, readFile, rm, writeFile } from 'node:fs/promises'
+import { copyFile, mkdtemp, rm, writeFile } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { formatMetrics, type RunningNode, startNode } from '@coracle/raft-core'
@@ -10,6 +10,7 @@ import { isInstalled } from '@coracle/tooling-test-support'
 import { memoryNetwork } from '@coracle/transport-memory'
 import { expect, onTestFinished, test } from 'vitest'
 
+const RULES = new URL('../../../apps/docs/examples/core/alerts.yml', import.meta.url)
 const SCRAPE_SECONDS = 30
 const SCRAPES = 40
 const sleep = (seconds: number) => virtualWorld().clock.sleep(seconds * 1_000)
@@ -118,11 +119,7 @@ test.runIf(isInstalled('promtool')).each<[string, string, Incident, string[]]>([
   const recorded = await record(ids.split(''), incident)
   const cwd = await mkdtemp(join(tmpdir(), 'coracle-alerts-'))
   onTestFinished(() => rm(cwd, { recursive: true }))
-  const page = await readFile(
-    new URL('../../../apps/docs/core/metrics.md', import.meta.url),
-    'utf8',
-  )
-  await writeFile(join(cwd, 'rules.yml'), /```yaml\n(.*?)```/s.exec(page)![1]!)
+  await copyFile(RULES, join(cwd, 'rules.yml'))
   const fired = {
     expr: 'group by (alertname) (count_over_time(ALERTS{alertstate="firing"}[1h]))',
     eval_time: `${(SCRAPES - 1) * SCRAPE_SECONDS}s`,

@@ -1,4 +1,4 @@
-/** Tests the SQLite adapter of the storage guide, with the code from the page. */
+/** Tests the SQLite adapter of the storage guide, with the code from the manual. */
 import { type ChildProcess, execFile, fork } from 'node:child_process'
 import { once } from 'node:events'
 import { readFile, writeFile } from 'node:fs/promises'
@@ -13,7 +13,9 @@ import { installedBy, projectWith, readPage } from './example-projects.ts'
 
 const TIMEOUT_MS = 300_000
 const page = readPage('apps/docs/core/storage.md')
-const [records = '', adapter = '', suite = ''] = findBlocks(page, ['ts'])
+const records = readPage('apps/docs/examples/core/sqlite-records.mts')
+const adapter = readPage('apps/docs/examples/core/sqlite-storage.mts')
+const suite = findBlocks(page, ['ts']).find((code) => code.includes('storageConformance('))!
 
 /**
  * Replaces `node:sqlite` on Node 20. This binding keeps a closed file open until its statements are
