@@ -12,7 +12,7 @@ import { findInlineCode } from './markdown.js'
 
 /** The upgrade pages are excluded, because they also name what was removed. */
 const PAGE =
-  /^(README\.md|(packages\/(?!test-)|apps\/)[^/]+\/README\.md|apps\/docs\/(?!operate\/upgrade-(to|from)-).*\.md)$/
+  /^(README\.md|(packages\/(?!test-)|apps\/)[^/]+\/README\.md|apps\/docs\/(?!reference\/upgrade-to-).*\.md)$/
 /** example-contexts.ts has the imports that the manual's fragments omit. */
 const EXAMPLE = /^apps\/(demo-[^/]+\/src|docs\/examples)\/|\/example-contexts\.ts$/
 const CODE = /\.(tsx?|m?js)$/

@@ -105,7 +105,7 @@ test('every page can be switched to the registry, and then installs the same pac
 
 test('the switch to the registry converts a command and the sentence before it', () => {
   const page = (source: string, names: string): string =>
-    `Install from [${source}](libraries.md):\n\nnpm install --save-dev ${names} zod\n`
+    `Install from [${source}](installing.md):\n\nnpm install --save-dev ${names} zod\n`
   const vendor = '$(npx -y pnpm@12 -C ../coracle vendor tables etcd-api)'
   expect(forRegistry('a.md', page('a local\nclone', vendor))).toBe(
     page('npm', '@coracle/tables @coracle/etcd-api'),
