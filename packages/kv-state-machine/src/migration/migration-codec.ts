@@ -107,7 +107,7 @@ export function encodeMigrationCommand(
 
 /**
  * Encodes a command that marks the cluster as the target of a migration, or that deletes its entire
- * migration state. Older releases understand it, so it works in a mixed-version cluster.
+ * migration state. That state is stored in member records, so the commands for members suffice.
  */
 export function encodeFollowCommand(following: boolean): Uint8Array {
   return following
