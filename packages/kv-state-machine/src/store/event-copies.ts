@@ -2,7 +2,7 @@
 import type { KeyValue } from '../commands/types.ts'
 import { BATCH_SIZE } from '../tasks/batch-size.ts'
 import type { WatchBatch, WatchEvent } from '../watch/watch.ts'
-import type { KvEvent } from './contract.ts'
+import type { KvEvent, KvPair } from './contract.ts'
 import { costOfPair, toPair } from './pair.ts'
 import type { WorkBudget } from './work-budget.ts'
 
@@ -12,11 +12,14 @@ const EVENT_OVERHEAD_BYTES = 256
 /** While all watches together hold this many bytes, their buffers share the copies of new events. */
 const MAX_UNSHARED_BYTES = 16 << 20
 
-/** A consumer's own event, or a shared event that is converted when the consumer reads it. */
-export type Buffered = KvEvent | WatchEvent
+export interface EventList {
+  readonly events: readonly WatchEvent[]
+  /** Whether the pairs were copied for one consumer. Otherwise, other watches may share the list. */
+  readonly isOwn: boolean
+}
 
 interface BufferedEvents {
-  readonly lists: readonly (readonly Buffered[])[]
+  readonly lists: readonly EventList[]
   /** The estimated memory. For a large batch, it is a lower bound that exceeds any watch's buffer. */
   readonly bytes: number
 }
@@ -40,10 +43,12 @@ export class EventCopies {
     this.#budget = budget
   }
 
-  of(batch: WatchBatch, hasPrevious: boolean): BufferedEvents {
+  of(batch: WatchBatch): BufferedEvents {
     const count = batch.chunks?.reduce((sum, { length }) => sum + length, 0) ?? batch.events.length
-    if (count >= BATCH_SIZE)
-      return { lists: batch.chunks ?? [batch.events], bytes: count * EVENT_OVERHEAD_BYTES }
+    if (count >= BATCH_SIZE) {
+      const lists = (batch.chunks ?? [batch.events]).map((events) => ({ events, isOwn: false }))
+      return { lists, bytes: count * EVENT_OVERHEAD_BYTES }
+    }
     const { events } = batch
     const known = this.#batches.get(events)
     if (known !== undefined) return known
@@ -53,38 +58,34 @@ export class EventCopies {
     const isSmall = payload <= MAX_COPIED_BYTES
     const mayOwn = isSmall && this.heldBytes < MAX_UNSHARED_BYTES
     if (mayOwn && this.#budget.trySpend(events.length + (payload >> 10)))
-      return { lists: [events.map((event) => toKvEvent(event, hasPrevious))], bytes }
-    const shared = { lists: [isSmall ? events.map((event) => this.#copy(event)) : events], bytes }
+      return { lists: [{ events: events.map(copyEvent), isOwn: true }], bytes }
+    const copies = isSmall ? events.map((event) => this.#sharedCopy(event)) : events
+    const shared = { lists: [{ events: copies, isOwn: false }], bytes }
     this.#batches.set(events, shared)
     return shared
   }
 
-  #copy(event: WatchEvent): WatchEvent {
+  #sharedCopy(event: WatchEvent): WatchEvent {
     let copy = this.#events.get(event)
-    if (copy !== undefined) return copy
-    const { type, kv, prevKv } = event
-    copy = { type, kv: toPair(kv), prevKv: prevKv && toPair(prevKv) }
-    this.#events.set(event, copy)
+    if (copy === undefined) this.#events.set(event, (copy = copyEvent(event)))
     return copy
   }
 }
 
-/** Whether these buffered events are the consumer's own. The events of a batch are all alike. */
-export function areConverted(events: readonly Buffered[]): boolean {
-  return 'pair' in (events[0] as Buffered)
-}
-
-export function toKvEvent(event: Buffered, hasPrevious: boolean): KvEvent {
-  if ('pair' in event) return event
-  const { type, prevKv } = event
-  const pair = toPair(event.kv)
-  return hasPrevious ? { type, pair, previous: prevKv && toPair(prevKv) } : { type, pair }
+/** Converts an event of a list for its consumer. */
+export function toKvEvent(event: WatchEvent, { isOwn }: EventList, hasPrevious: boolean): KvEvent {
+  const { type, kv, prevKv } = isOwn ? event : copyEvent(event)
+  const pair = kv as KvPair
+  return hasPrevious ? { type, pair, previous: prevKv as KvPair | null } : { type, pair }
 }
 
 /** The cost of `toKvEvent`, in the units of a `WorkBudget`. */
-export function costOfEvent(event: Buffered): number {
-  if ('pair' in event) return 1
-  return costOfPair(event.kv) + (event.prevKv ? costOfPair(event.prevKv) : 0)
+export function costOfEvent({ kv, prevKv }: WatchEvent, { isOwn }: EventList): number {
+  return isOwn ? 1 : costOfPair(kv) + (prevKv ? costOfPair(prevKv) : 0)
+}
+
+function copyEvent({ type, kv, prevKv }: WatchEvent): WatchEvent {
+  return { type, kv: toPair(kv), prevKv: prevKv && toPair(prevKv) }
 }
 
 function sizeOf({ key, value }: KeyValue): number {
