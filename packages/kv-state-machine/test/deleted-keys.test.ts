@@ -3,7 +3,7 @@ import { afterEach, expect, test, vi } from 'vitest'
 import { Page } from '../src/engine/index/page.ts'
 import { type KvStateMachine, kvStateMachine } from '../src/index.ts'
 import { fetched, loop } from './on-disk.ts'
-import { applyDelete, applyPut, range, read } from './requests.ts'
+import { applyCompact, applyDelete, applyPut, applyTxn, op, range, read } from './requests.ts'
 
 const KEYS = 6_000
 const keyAt = (at: number): string => `k${1_000 + at}`
@@ -43,4 +43,20 @@ test.each([
   expect(read(machine, 'k', 'l', options).kvs).toMatchObject([{ createRevision: KEYS + 1 }])
   expect(visits.mock.calls.length).toBeLessThan(KEYS / 5)
   expect(read(machine, 'k', 'l', { revision: KEYS + 1 }).kvs).toHaveLength(KEYS)
+})
+
+test('a compaction frees the same space at any pace, even if its deleted keys are far apart', () => {
+  const sizes = [12, 10_000].map((sweepAtOnce) => {
+    const machine = kvStateMachine({ sweepAtOnce })
+    for (let at = 0; at < 2_000; at++) applyPut(machine, keyAt(at))
+    applyTxn(machine, { success: Array.from({ length: 10 }, (_, at) => op.del(keyAt(at * 200))) })
+    // The first compaction keeps the tombstones of its own revision, and the second removes them.
+    for (const key of ['a', 'b']) {
+      applyCompact(machine, machine.revision)
+      while (machine.tidySome());
+      applyPut(machine, key)
+    }
+    return machine.sizeInUse
+  })
+  expect(sizes[0]).toBe(sizes[1])
 })

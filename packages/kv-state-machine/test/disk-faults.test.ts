@@ -206,6 +206,18 @@ describe("the node's warnings", () => {
   )
 })
 
+test.each([
+  ['keeps a value', op.put('a', '', { ignoreValue: true })],
+  ['sorts by value', op.range('a', 'l', { sortTarget: 'value', sortOrder: 'ascend' })],
+])('a transaction that %s stays invisible while it waits for the disk', async (_, operation) => {
+  const { files, machine, cooperative } = await filled()
+  const before = machine.keyCount
+  const keyCounts = new Set<number>()
+  files.delay = () => rounds(3).then(() => void keyCounts.add(machine.keyCount))
+  await applyTo(cooperative, { type: 'txn', request: txn({ success: [op.put('new'), operation] }) })
+  expect([...keyCounts, machine.keyCount]).toEqual([before, before + 1])
+})
+
 test('an obsolete file is deleted as soon as its last reader finishes', async () => {
   const { files, machine, cooperative, shrink } = await filled()
   for (let at = 0; at < 200; at++) applyPut(machine, `l${at}`, 'v'.repeat(200))

@@ -113,6 +113,25 @@ describe('shared leases', () => {
     expect(await leaseOf(kv, 'b', 600)).not.toBe(request.id)
   })
 
+  test('a write reports NO_SPACE if an alarm rejected its lease, even after the alarm is cleared', async () => {
+    const { kv } = await startCluster()
+    const alarm = (action: 'raise' | 'clear') =>
+      kv.node.propose(
+        encodeCommand({
+          type: 'alarm',
+          request: { action, alarm: { memberId: 'a', type: 'no-space' } },
+        }),
+      )
+    await alarm('raise')
+    const first = kv.put('a', '', { ttl: 600 })
+    const cleared = alarm('clear')
+    const second = kv.put('b', '', { ttl: 600 })
+    const rejected = { reason: { code: 'NO_SPACE' } }
+    expect(await Promise.allSettled([first, second])).toMatchObject([rejected, rejected])
+    await cleared
+    await expect(kv.put('b', '', { ttl: 600 })).resolves.toEqual({ revision: 2 })
+  })
+
   test("a transaction still reports that the caller's own lease is missing", async () => {
     const { kv } = await startCluster()
     const success = [
