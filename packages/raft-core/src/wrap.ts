@@ -20,7 +20,8 @@ type Method = (...args: unknown[]) => unknown
  * Returns a storage that behaves like `inner`, except for `overrides`. Closing it closes `inner`.
  *
  * @example
- * const counted = wrapStorage(storage, {
+ * let appends = 0
+ * await using counted = wrapStorage(storage, {
  *   append(...args) {
  *     appends += 1
  *     return storage.append(...args)

@@ -17,6 +17,10 @@ export interface LevelDbStorage extends AsyncStorage {
 /**
  * Creates a Raft storage backed by LevelDB. `load` opens the directory, and rejects with a
  * {@link StorageError} if it is locked, corrupt or not a data directory.
+ *
+ * @example
+ * await using storage = levelStorage({ location: 'data/raft' })
+ * await using node = await startNode({ ...nodeOptions, storage })
  */
 export function levelStorage(
   options: AllowUndefined<LevelStorageOptions>,
@@ -30,7 +34,7 @@ export function levelStorage(
  *
  * @example
  * await using disk = sharedLevelStorage({ location: 'data' })
- * const storage = disk.group('room-7')
+ * await using storage = disk.group('room-7')
  */
 export function sharedLevelStorage(
   options: AllowUndefined<LevelStorageOptions>,

@@ -14,6 +14,15 @@ export type GrpcTransport = NetworkTransport<TlsMaterial>
 /**
  * Creates a gRPC transport, which starts listening when `start` is called. Throws a TypeError or
  * RangeError if an option is invalid.
+ *
+ * @example
+ * await using transport = grpcTransport({
+ *   id: 'a',
+ *   cluster: 'orders',
+ *   listen: { host: '10.0.0.1', port: 2380 },
+ *   tls: { key, cert, ca },
+ * })
+ * await using node = await startNode({ ...nodeOptions, id: 'a', transport })
  */
 export function grpcTransport(
   options: AllowUndefined<GrpcTransportOptions>,

@@ -4,7 +4,7 @@ import { dirname, join } from 'node:path'
 import ts from 'typescript'
 import { expect, test } from 'vitest'
 import { findBlocks } from '../markdown.js'
-import { AMBIENT_MODULES, CONTEXTS } from './example-contexts.ts'
+import { AMBIENT_MODULES, COMMENT_CONTEXT, CONTEXTS } from './example-contexts.ts'
 import { readPageWithExamples } from './example-files.ts'
 import {
   folders,
@@ -16,6 +16,14 @@ import {
 } from './example-projects.ts'
 
 const MAX_COLUMNS = 80
+const CORE_SOURCES = [
+  'raft-core',
+  'storage-memory',
+  'storage-level',
+  'transport-tcp',
+  'transport-grpc',
+  'kv-state-machine',
+].map((name) => `packages/${name}/src/*.ts`)
 /**
  * Matches a file name comment on the first line of an example. Other examples can import the
  * example by that name.
@@ -66,18 +74,32 @@ function topLevelNames(code: string): string[] {
   return names
 }
 
-/** Yields the path and source of each file needed to compile a page's examples. */
-function* sourceFiles(page: string): Generator<[string, string]> {
-  const context = CONTEXTS.get(page) ?? ''
+/** Returns a page's examples, and the modules that they import from other pages. */
+function examplesOfPage(page: string): string[] {
+  const imported = readImportedPages(page)
+    .flatMap((text) => findBlocks(text, ['ts']))
+    .filter((code) => FILE_NAME.test(code))
+  return [...findBlocks(readPageWithExamples(page), ['ts']), ...imported]
+}
+
+/** Returns the code of each `@example` in a source file's doc comments. */
+function examplesOfComments(file: string): string[] {
+  const tags = readPage(file).matchAll(/\* @example\b(.*?)\*(?:\/| @)/gs)
+  return [...tags].map(([, code = '']) => code.replaceAll(/^ *(\* ?|$)/gm, '').trimStart())
+}
+
+/** Yields the path and source of each file needed to compile the examples of a page or source file. */
+function* sourceFiles(
+  page: string,
+  examples: readonly string[],
+  context = '',
+): Generator<[string, string]> {
+  if (examples.length === 0) return
   const provided = topLevelNames(context)
   const specifier = (name: string): string =>
     new RegExp(`\\btype (\\{[^}]*)?\\b${name}\\b`).test(context) ? `type ${name}` : name
   yield [`${page}/context.mts`, `${context}\nexport { ${provided.map(specifier).join()} }`]
-  const imported = readImportedPages(page)
-    .flatMap((text) => findBlocks(text, ['ts']))
-    .filter((code) => FILE_NAME.test(code))
-  const own = findBlocks(readPageWithExamples(page), ['ts'])
-  for (const [index, code] of [...own, ...imported].entries()) {
+  for (const [index, code] of examples.entries()) {
     const file = FILE_NAME.exec(code)?.[1]
     if (file !== undefined) {
       yield [`${page}/${file}`, code]
@@ -116,7 +138,10 @@ test('user-facing TypeScript examples compile in strict mode', async () => {
     ['tsconfig.json', JSON.stringify({ compilerOptions })],
     ['package.json', JSON.stringify({ type: 'module' })],
     ['ambient.d.ts', AMBIENT_MODULES],
-    ...pages.flatMap((page) => [...sourceFiles(page)]),
+    ...pages.flatMap((page) => [...sourceFiles(page, examplesOfPage(page), CONTEXTS.get(page))]),
+    ...listPages(...CORE_SOURCES).flatMap((file) => [
+      ...sourceFiles(file, examplesOfComments(file), COMMENT_CONTEXT),
+    ]),
   ])
   for (const [file, code] of files) {
     await mkdir(dirname(join(cwd, file)), { recursive: true })

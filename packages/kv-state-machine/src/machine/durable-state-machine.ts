@@ -83,6 +83,11 @@ export interface DurableKvStateMachineOptions extends KvStateMachineOptions {
  * Creates a key-value state machine with etcd semantics that stores its data in `files`. Pass it to
  * exactly one Raft node, which loads the stored data by calling `loadSnapshot`. To shut down,
  * dispose the node, the state machine and the files, in that order.
+ *
+ * @example
+ * await using files = fileStateFiles({ location: 'data/state' })
+ * await using stateMachine = durableKvStateMachine(files)
+ * await using kv = await startKvStore({ ...storeOptions, stateMachine })
  */
 export function durableKvStateMachine(
   files: StateFiles,

@@ -15,8 +15,10 @@ import { bumpRevision } from './bump-revision.ts'
  * start on the restored storage.
  *
  * @example
- * await using storage = levelStorage({ location: 'data/a' })
- * await restoreKvStore(storage, createReadStream('kv.backup'), { id: 'a', membership, restoredAt })
+ * await using storage = levelStorage({ location: 'data/raft' })
+ * const backup = createReadStream('kv.backup')
+ * // Pass the same `membership` and `restoredAt` on every member.
+ * await restoreKvStore(storage, backup, { id: 'a', membership, restoredAt })
  */
 export function restoreKvStore(
   storage: Storage,

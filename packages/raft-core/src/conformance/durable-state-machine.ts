@@ -52,9 +52,9 @@ export interface DurableStateMachineConformance<Disk, Result> extends DiskSuite<
  * durableStateMachineConformance({
  *   test,
  *   createDisk: () => memoryStateDisk(),
- *   open: (disk) => myStateMachine(disk.open()),
+ *   open: (disk) => myDurableStateMachine(disk.open()),
  *   crash: (disk) => disk.crash(),
- *   commands: ['add 1', 'add 2', 'reset'].map((text) => new TextEncoder().encode(text)),
+ *   commands: Array.from({ length: 20 }, (_, i) => Buffer.from(`claim ${i % 9}`)),
  * })
  */
 export function durableStateMachineConformance<Disk, Result>(

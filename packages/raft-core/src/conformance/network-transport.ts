@@ -23,7 +23,19 @@ import { transportConformance } from './transport.ts'
 
 export type { NetworkTransportConformance } from './network-nodes.ts'
 
-/** Registers the transport contract tests, plus tests for options, addresses, endpoints and TLS. */
+/**
+ * Registers the transport contract tests, plus tests for options, addresses, endpoints and TLS.
+ *
+ * @example
+ * networkTransportConformance({
+ *   test,
+ *   open: (options) => tcpTransport(options),
+ *   vacantAddress, // finds a loopback address on which nothing listens
+ *   vacantPath: async () => join(tmpdir(), `${randomUUID()}.sock`),
+ *   isThere: existsSync,
+ *   certify, // issues a test certificate for a name and an IP address
+ * })
+ */
 export function networkTransportConformance(conformance: NetworkTransportConformance): void {
   const { test, open, vacantAddress } = conformance
   transportConformance({

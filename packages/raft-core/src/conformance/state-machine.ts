@@ -64,7 +64,7 @@ export interface StateMachineConformance<Result> {
  * stateMachineConformance({
  *   test,
  *   create: () => myStateMachine(),
- *   commands: ['add 1', 'add 2', 'reset'].map((text) => new TextEncoder().encode(text)),
+ *   commands: Array.from({ length: 20 }, (_, i) => Buffer.from(`claim ${i % 9}`)),
  * })
  */
 export function stateMachineConformance<Result>(suite: StateMachineConformance<Result>): void {

@@ -39,7 +39,20 @@ export interface TransportConformance {
   readonly reportsDown?: boolean
 }
 
-/** Registers the tests of the transport contract. */
+/**
+ * Registers the tests of the transport contract.
+ *
+ * @example
+ * transportConformance({
+ *   test,
+ *   floodMessages: 2_000,
+ *   open: async () => ({
+ *     transport: (id, address) => myTransport({ id, address }),
+ *     address: (transport) => addressOf(transport),
+ *     async [Symbol.asyncDispose]() {},
+ *   }),
+ * })
+ */
 export function transportConformance(conformance: TransportConformance): void {
   const test: ClusterTest = (name, body) =>
     conformance.test(name, async () => {

@@ -101,12 +101,9 @@ const PER_COMMAND: readonly (RaftEvent | TransportEvent)['type'][] = [
  * with every command are logged only with `{ everything: true }`.
  *
  * @example
- * ```ts
- * await startNode({ id, membership, storage, transport, stateMachine, trace: consoleTrace() })
+ * await using node = await startNode({ ...nodeOptions, trace: consoleTrace() })
  * // b campaigns at term 2
- * // c voted for b at term 2
  * // b became leader at term 2
- * ```
  */
 export function consoleTrace(
   options: { readonly everything?: boolean | undefined } = {},

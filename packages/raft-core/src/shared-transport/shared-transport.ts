@@ -114,8 +114,14 @@ const NODE_LIMITS: Partial<NodeOptions> = {
  *
  * @example
  * await using network = sharedTransport(tcpTransport({ id, cluster, listen }))
- * const transport = network.group('room-7')
- * await startNode({ ...network.nodeOptions, transport, storage, stateMachine, membership })
+ * await using transport = network.group('room-7')
+ * await using node = await startNode({
+ *   ...network.nodeOptions,
+ *   transport,
+ *   storage,
+ *   stateMachine,
+ *   membership,
+ * })
  */
 export function sharedTransport(
   transport: Transport,

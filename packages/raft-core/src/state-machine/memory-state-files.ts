@@ -6,7 +6,13 @@ import { RaftError } from '../errors.ts'
 import type { AllowUndefined } from '../types.ts'
 import { warnUnknownOptions } from '../warnings/warnings.ts'
 
-/** Creates in-memory {@link StateFiles}, which are lost when the process exits. */
+/**
+ * Creates in-memory {@link StateFiles}, which are lost when the process exits.
+ *
+ * @example
+ * await using files = memoryStateFiles()
+ * await using stateMachine = durableKvStateMachine(files)
+ */
 export function memoryStateFiles(): StateFiles & Closable {
   return new MemoryStateFiles(new Map(), null)
 }

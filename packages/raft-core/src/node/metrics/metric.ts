@@ -40,8 +40,10 @@ type Labels = Readonly<Record<string, string>>
  * `reason` or `le`, or if two series are identical.
  *
  * @example
- * response.end(formatMetrics(node.metrics(), { cluster: 'orders' }))
- * response.end(formatMetrics(nodes.map((node) => ({ metrics: node.metrics(), labels: { node: node.id } }))))
+ * const ofOne = formatMetrics(node.metrics(), { cluster: 'orders' })
+ * const ofAll = formatMetrics(
+ *   nodes.map((each) => ({ metrics: each.metrics(), labels: { node: each.id } })),
+ * )
  */
 export function formatMetrics(
   metrics: readonly (Metric | { readonly metrics: readonly Metric[]; readonly labels: Labels })[],

@@ -41,7 +41,8 @@ export interface BootstrapOptions extends Waiting {
  *
  * @example
  * await using storage = levelStorage({ location: 'data/raft' })
- * await bootstrapFromState(storage, { id: 'a', address: '10.0.0.1:7000', stateMachine })
+ * const address = '10.0.0.1:2380'
+ * await bootstrapFromState(storage, { id: 'a', address, stateMachine })
  */
 export async function bootstrapFromState(
   storage: Storage,

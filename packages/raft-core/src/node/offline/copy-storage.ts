@@ -33,7 +33,8 @@ const BATCH_ENTRIES = 4_096
  * target stays marked as incomplete, so `startNode`, `recoverCluster` and `copyStorage` reject it.
  *
  * @example
- * await using from = levelStorage({ location: 'data/level', createIfMissing: false })
+ * const location = 'data/raft'
+ * await using from = levelStorage({ location, createIfMissing: false })
  * await using to = fileStorage({ location: 'data/file' })
  * await copyStorage(from, to)
  */
