@@ -49,29 +49,22 @@ test.runIf(isInstalled('etcd') && isInstalled('etcdctl'))(
       clientPort: portOf('old', 1, false),
       peerPort: portOf('old', 1, true),
     }
-    const [
-      takeOver,
-      startTaken,
-      save,
-      status,
-      restore,
-      saveBack,
-      restoreBack,
-      startBack,
-      follow,
-      finish,
-    ] = commandsOf('server/migrating-from-etcd') as [
-      string,
-      string,
-      string,
-      string,
-      string,
-      string,
-      string,
-      string,
-      string,
-      string,
-    ]
+    const [takeOver, startTaken, save, status, saveBack, restoreBack, startBack, follow, finish] =
+      commandsOf('server/migrating-from-etcd') as [
+        string,
+        string,
+        string,
+        string,
+        string,
+        string,
+        string,
+        string,
+        string,
+      ]
+    // The guide links to this command, which is written for the cluster of the setup guide.
+    const restore = commandsOf('server/backup')
+      .find((command) => command.startsWith('coracle snapshot restore'))!
+      .replaceAll('https://10.0.0.', 'http://new-')
     const members: MemberProcess[] = []
     await using oldClient = directClient(`127.0.0.1:${old.clientPort}`)
     await using newClient = directClient(`127.0.0.1:${portOf('new', 1, false)}`)
@@ -92,15 +85,13 @@ test.runIf(isInstalled('etcd') && isInstalled('etcdctl'))(
       await shell(here(save), directory)
       expect(await shell(here(status), directory)).toContain('TOTAL KEYS')
       for (const memberIndex of [1, 2, 3]) {
+        const name = `--name=${'abc'[memberIndex - 1]}`
         const own = restore
-          .replace('--name=new-1', `--name=new-${memberIndex}`)
-          .replace('/var/lib/coracle', `/var/lib/coracle-${memberIndex}`)
+          .replace('--name=a', name)
+          .replace('/var/lib/coracle/data', `/var/lib/coracle-${memberIndex}`)
           .replace('peer-urls=http://new-1', `peer-urls=http://new-${memberIndex}`)
         await shell(here(`${own} --follow`), directory)
-        const flags = [
-          `--name=new-${memberIndex}`,
-          `--data-dir=${join(directory, `coracle-${memberIndex}`)}`,
-        ]
+        const flags = [name, `--data-dir=${join(directory, `coracle-${memberIndex}`)}`]
         members.push(start(flags, 'new', memberIndex))
       }
       await Promise.all(members.map(({ ready }) => ready))
