@@ -1,7 +1,7 @@
 /** Temporary projects for compiling and running documentation examples. */
 import { execFile } from 'node:child_process'
 import { existsSync, readFileSync } from 'node:fs'
-import { mkdir, mkdtemp, rm, symlink, writeFile } from 'node:fs/promises'
+import { copyFile, mkdir, mkdtemp, rm, symlink, writeFile } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { dirname, join, posix } from 'node:path'
 import { fileURLToPath } from 'node:url'
@@ -43,19 +43,23 @@ export async function projectWith(names: Iterable<string>): Promise<string> {
 
 /**
  * Compiles the modules of some pages in a new project. A module is a linked example file, or a code
- * block that starts with `// NAME.mts`. One that starts with `// NAME.mts, with VARIANT`
- * replaces it if `variant` matches.
+ * block that starts with `// NAME.mts`. `replacements` maps the name of a module to the name of
+ * another one that takes its place.
  */
-export async function compileModules(pages: readonly string[], variant?: string): Promise<string> {
+export async function compileModules(
+  pages: readonly string[],
+  replacements: Readonly<Record<string, string>> = {},
+): Promise<string> {
   const text = pages.map(readPageWithExamples).join('\n')
   const cwd = await projectWith([...installedBy(text), '@types/node'])
   const files = new Set<string>()
   for (const code of findBlocks(text, ['ts'])) {
-    const [, file = '', own] = /^\/\/ ([\w-]+\.mts)(?:, with (.+))?\n/.exec(code) ?? []
-    if (own !== undefined && own !== variant) continue
+    const [, file = ''] = /^\/\/ ([\w-]+\.mts)\n/.exec(code) ?? []
     files.add(file)
     await writeFile(join(cwd, file), code)
   }
+  for (const [file, replacement] of Object.entries(replacements))
+    await copyFile(join(cwd, replacement), join(cwd, file))
   const flags = '--strict --module nodenext --target es2022 --types node'.split(' ')
   const args = [...flags, '--rewriteRelativeImportExtensions', ...files]
   await promisify(execFile)(join(root, 'node_modules/.bin/tsc'), args, { cwd })

@@ -18,9 +18,10 @@ const COLLECT_GARBAGE = [
 ]
 const PATIENCE = { timeout: 90_000, interval: 200 }
 
-/** Compiles the guide's files. The second version of `data.mts` stores the log in LevelDB. */
+/** Compiles the guide's files, with the `data.mts` for the given storage. */
 function compileService(storage: 'file' | 'LevelDB'): Promise<string> {
-  return compileModules(['apps/docs/libraries/cluster-store.md'], storage)
+  const replacements = storage === 'LevelDB' ? { 'data.mts': 'data-level.mts' } : {}
+  return compileModules(['apps/docs/libraries/cluster-store.md'], replacements)
 }
 
 interface Pair {

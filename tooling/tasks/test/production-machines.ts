@@ -72,7 +72,7 @@ export interface Site {
 
 export async function createSite(): Promise<Site> {
   const pages = [PAGE, 'apps/docs/libraries/cluster-store.md']
-  const project = await compileModules(pages, 'the core packages')
+  const project = await compileModules(pages, { 'data.mts': 'data-core.mts' })
   const files = (await readdir(project)).filter((name) => name.endsWith('.mts'))
   const [addresses, ports] = [await freeAddresses(5), await freePorts(10)]
   const localize = (text: string): string =>

@@ -11,6 +11,7 @@ import { freePorts } from '@coracle/tooling-test-support'
 import { expect, onTestFailed, onTestFinished, test } from 'vitest'
 import { findBlocks } from '../markdown.js'
 import { stripTypes } from '../strip-types.js'
+import { readPageWithExamples } from './example-files.ts'
 import { installedBy, projectWith, readPage, root } from './example-projects.ts'
 
 const POLLING = { timeout: 60_000, interval: 200 }
@@ -142,7 +143,7 @@ test(
   LONG,
   async () => {
     const [peers, clients, web] = [await freePorts(3), await freePorts(3), await freePorts(3)]
-    const page = readPage('apps/docs/libraries/embedded-production.md')
+    const page = readPageWithExamples('apps/docs/libraries/embedded-production.md')
     const cwd = await prepare(page, ['service.mjs', 'rescue.mjs'])
     await writeFile(join(cwd, 'backup.key'), '5a'.repeat(32))
     const founders = peers.map((port) => `127.0.0.1:${port}`)
@@ -208,14 +209,15 @@ test(
 
 test.each([
   ['embedded-production', ['service.mjs', 'rescue.mjs'], 'POST /orders'],
-  ['cluster-deployment', ['service.mjs', 'restore.mjs', 'recover.mjs'], 'GET /next'],
+  ['cluster-deployment', ['restore.mjs', 'recover.mjs', 'service.mjs'], 'GET /next'],
 ])(
   'the cluster of %s.md is created once, and a removed member exits without a failure',
   LONG,
   async (name, files, write) => {
     const [peers, clients, web] = [await freePorts(3), await freePorts(3), await freePorts(3)]
     const installs = 'npm install $(pnpm vendor replica)'
-    const cwd = await prepare(`${readPage(`apps/docs/libraries/${name}.md`)}\n${installs}`, files)
+    const page = readPageWithExamples(`apps/docs/libraries/${name}.md`)
+    const cwd = await prepare(`${page}\n${installs}`, files)
     const addresses = peers.map((port) => `127.0.0.1:${port}`).toSorted()
     const optionsOf = (at: number) => ({
       cwd,

@@ -43,12 +43,16 @@ export class Fleet implements AsyncDisposable {
     drawPort: () => Promise<number>,
     { workerThread = false }: { readonly workerThread?: boolean } = {},
   ): Promise<Fleet> {
-    const page = await readFile(join(app, '../docs/libraries/cluster-deployment.md'), 'utf8')
+    const read = (file: string): Promise<string> => readFile(join(app, '../docs', file), 'utf8')
+    const page = await read('libraries/cluster-deployment.md')
     const folder = await mkdtemp(join(tmpdir(), 'coracle-deploy-'))
     await symlink(join(app, 'node_modules'), join(folder, 'node_modules'))
-    // Only complete programs start with an import; the other blocks are fragments.
-    const programs = [...page.matchAll(/^```ts\n(import .*?)^```/gms)]
-    for (const [at, [, example = '']] of programs.entries()) {
+    const programs = [
+      await read('examples/libraries/replica/service.mts'),
+      // Only complete programs start with an import; the other blocks are fragments.
+      ...(page.match(/(?<=^```ts\n)import .*?(?=^```)/gms) ?? []),
+    ]
+    for (const [at, example] of programs.entries()) {
       const source = example.replace(
         'secret: SECRET,',
         `$& tickMs: 40, workerThread: ${workerThread},`,
