@@ -94,8 +94,16 @@ export interface IndexReport {
    * index's `count()`.
    */
   readonly stale: number
-  /** Number of missing index entries. Index queries do not return the affected rows. */
+  /**
+   * Number of missing index entries. Index queries do not return the affected rows. A row that
+   * cannot be indexed counts as one entry.
+   */
   readonly missing: number
+  /**
+   * The first 100 rows that cannot be indexed, for example because an indexed field holds an object.
+   * `repair` skips these rows, so rewrite or delete them. Absent if there are no such rows.
+   */
+  readonly invalid?: readonly { readonly key: Key; readonly reason: string }[]
 }
 
 /** The union of table names and qualified index names (`table.index`). */

@@ -130,6 +130,35 @@ test('checkIndex detects and repairs inconsistencies from external writes', asyn
   expect(await toCode(db.checkIndex('tickets.byNothing'))).toBe('RangeError')
 })
 
+test.each([
+  ['["x"]', 'reaches an array'],
+  ['{"to":"x"}', 'ends at an object'],
+  [String.raw`"\ud800"`, 'lone surrogate'],
+])(
+  'checkIndex reports a row that cannot be indexed, and repairs the others (%s)',
+  async (mail, reason) => {
+    const db = server.open(TABLES)
+    await db.transaction(({ tickets }) => tickets.put('a', { requester: { mail: 'x' } }))
+    await server.etcd.put('db/tickets/a', `{"requester":{"mail":${mail}}}`)
+    await server.etcd.put('db/tickets/b', '{"requester":{"mail":"y"}}')
+    const invalid = [{ key: 'a', reason: expect.stringContaining(reason) as string }]
+    const repair = { repair: true }
+    expect(await db.checkIndex('tickets.byMail', repair)).toEqual({ stale: 1, missing: 2, invalid })
+    expect(await db.checkIndex('tickets.byMail')).toEqual({ stale: 0, missing: 1, invalid })
+    await db.transaction(({ tickets }) => tickets.put('a', { requester: { mail: 'x' } }))
+    expect(await db.checkIndex('tickets.byMail')).toStrictEqual({ stale: 0, missing: 0 })
+  },
+)
+
+test('checkIndex counts all rows that cannot be indexed, and lists the first 100', async () => {
+  const db = server.open(TABLES)
+  await db.ready()
+  const success = range(101).map((at) => ({ put: `db/tickets/${at}`, value: '{"tags":[{}]}' }))
+  await server.etcd.txn({ success })
+  const { missing, invalid } = await db.checkIndex('tickets.byTag')
+  expect([missing, invalid?.length]).toEqual([101, 100])
+})
+
 test('an index repair identifies the rows that violate uniqueness', async () => {
   const db = server.open(TABLES)
   await db.transaction(({ tickets }) => tickets.put('a', { requester: { mail: 'x' } }))
