@@ -11,6 +11,7 @@ import {
   EXPIRY,
   findIndex,
   findIndexesOf,
+  formatCatalog,
   formatIndexName,
   parseCatalog,
   type StoredIndex,
@@ -71,8 +72,6 @@ const SPACE = /^([a-z][\w-]*(?:\.[\w-]+)?)\//i
 const QUEUE_LIST = /\.(?:claims|dead|front|groups|keys|line)$/
 const INDEX_OPTIONS = ['table', 'name', 'on', 'unique', 'ready']
 const FIELD_OPTIONS = ['path', 'each', 'lowerCase', 'time']
-const UNMARKED =
-  'no database metadata was found at this prefix, so an edit could bypass the indexes of another database'
 
 /**
  * Whether the prefix contains database metadata. False negatives are possible: a database has no
@@ -103,7 +102,9 @@ export async function fetchContents(reader: Reader, only?: string): Promise<Cont
     .map(({ table }) => table)
     .filter((name) => name === (only ?? name))
   const names = new Set([...spaces.keys(), ...indexed].map((space) => space.replace(/\..*/, '')))
-  const obstacle = (await isDatabase(reader)) ? findUnknown(catalog) : UNMARKED
+  const obstacle = (await isDatabase(reader))
+    ? findUnknown(catalog)
+    : explainUnmarked(reader.layout)
   const tables: TableSummary[] = []
   const queues: QueueSummary[] = []
   for (const name of [...names].sort()) {
@@ -114,6 +115,11 @@ export async function fetchContents(reader: Reader, only?: string): Promise<Cont
     }
   }
   return { tables, queues, isComplete, obstacle }
+}
+
+function explainUnmarked({ prefix, catalog }: TablesLayout): string {
+  const empty = formatCatalog({ indexes: [], features: [] })
+  return `no database metadata was found at this prefix, so an edit could bypass the indexes of another database. An idle database without indexes may have no metadata. If your application passes exactly ${prefix} to database(), create the key ${catalog} with the value ${empty} to enable editing`
 }
 
 export async function fetchCatalog(reader: Reader): Promise<Catalog> {

@@ -74,6 +74,28 @@ describe('writeRow', () => {
     },
   )
 
+  test.each([
+    [{ contact: { mail: ['a@example.com'] } }, 'reaches an array'],
+    [{ contact: { mail: { to: 'a@example.com' } } }, 'ends at an object'],
+    [{ tags: [{ name: 'a' }] }, 'ends at an object'],
+  ])('writeRow rejects a row that does not fit an index, as put does (%j)', async (row, reason) => {
+    const db = await open()
+    await expect(db.transaction(({ users }) => users.put('ada', row))).rejects.toThrow(reason)
+    await expect(edit('ada', row)).rejects.toThrow(reason)
+    expect(await db.read(({ users }) => users.get('ada'))).toEqual(
+      user('Ada@example.com', 'a', 'b'),
+    )
+  })
+
+  test('writeRow explains how to make a database without metadata editable', async () => {
+    await server.etcd.put('db/users/ada', '{}')
+    const catalog = '{"format":1,"indexes":[]}'
+    await expect(edit('ada', { n: 1 })).rejects.toThrow(`db/.catalog with the value ${catalog}`)
+    await server.etcd.put('db/.catalog', catalog)
+    await edit('ada', { n: 1 })
+    expect(await server.open(TABLES).read(({ users }) => users.get('ada'))).toEqual({ n: 1 })
+  })
+
   test('writeRow rejects a new numeric key outside the safe integer range', async () => {
     await open()
     const key = JSON.parse('["acme", 9007199254740993]') as Key
