@@ -1,5 +1,6 @@
 /** Schedules query refetches. */
 import type { Key } from '../api.ts'
+import { hasPrefix } from './keys.ts'
 import { RequestError } from './request-error.ts'
 
 /**
@@ -90,7 +91,7 @@ export function keepCurrent<Data>(
   const query = {
     refresh: start,
     changed(keys: readonly Key[] | null) {
-      isStale ||= below !== undefined && (keys?.some((key) => key.startsWith(below)) ?? true)
+      isStale ||= below !== undefined && (keys?.some((key) => hasPrefix(key, below)) ?? true)
     },
   }
   if (below !== undefined || everyMs < Infinity) running.add(query)

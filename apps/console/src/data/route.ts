@@ -1,6 +1,7 @@
 /** Hash-based routing, which keeps key names out of proxy logs. */
 import { signal } from '@preact/signals'
 import type { KeyRange } from '../api.ts'
+import { hasPrefix } from './keys.ts'
 import { login } from './session.ts'
 
 export const VIEWS = [
@@ -94,7 +95,7 @@ export function shownRange(): KeyRange {
 /** Returns the URL for a key or prefix, preserving the current search if it still matches. */
 export function keysHref(parameters: Parameters): string {
   const { search = '' } = typedRoute.value
-  const isWithin = (parameters.key ?? parameters.prefix)?.startsWith(search)
+  const isWithin = hasPrefix(parameters.key ?? parameters.prefix ?? '', search)
   return hrefOf('keys', { ...shownRange(), search: isWithin ? search : '', ...parameters })
 }
 

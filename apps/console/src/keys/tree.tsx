@@ -2,6 +2,7 @@
 import { useEffect, useRef, useState } from 'preact/hooks'
 import type { Children, Key } from '../api.ts'
 import { keyRange, number } from '../data/format.ts'
+import { hasPrefix, isSameKey, relativeName } from '../data/keys.ts'
 import { useQuery } from '../data/query.ts'
 import { hrefOf, keysHref, route, shownRange } from '../data/route.ts'
 import { Icon } from '../parts/icon.tsx'
@@ -41,7 +42,7 @@ function Level({ prefix, from, isTop, isRequested }: LevelProps) {
   // Keys that the user has expanded must not move behind the button again.
   const wasLast = useRef(false)
   if (isRequested && query.data?.next === null) wasLast.current = true
-  const labelOf = (key: Key): string => key.slice(prefix.lastIndexOf('/') + 1) || key
+  const labelOf = (key: Key): string => relativeName(key, prefix) || key
   const grants = <Grants hrefOfPrefix={(search) => hrefOf('keys', { search })} />
   return (
     <Loaded query={{ ...query, data: shown.current }} denied={grants}>
@@ -56,7 +57,7 @@ function Level({ prefix, from, isTop, isRequested }: LevelProps) {
                     class="leaf"
                     href={keysHref({ key })}
                     title={key}
-                    aria-current={key === route.value.key}
+                    aria-current={isSameKey(key, route.value.key)}
                   >
                     <Icon name="value" />
                     <span class="key">{labelOf(key)}</span>
@@ -98,9 +99,9 @@ function Folder({
   startsOpen: boolean
 }) {
   const selected = route.value.key ?? route.value.prefix ?? ''
-  const [isOpen, setOpen] = useState(startsOpen || selected.startsWith(prefix))
+  const [isOpen, setOpen] = useState(startsOpen || hasPrefix(selected, prefix))
   useEffect(() => {
-    if (selected !== prefix && selected.startsWith(prefix)) setOpen(true)
+    if (!isSameKey(selected, prefix) && hasPrefix(selected, prefix)) setOpen(true)
   }, [selected])
   useEffect(() => {
     if (isOpen) openFolders.add(prefix)
@@ -112,7 +113,7 @@ function Folder({
         href={keysHref({ prefix })}
         title={prefix}
         aria-expanded={isOpen}
-        aria-current={prefix === route.value.prefix}
+        aria-current={isSameKey(prefix, route.value.prefix)}
         onClick={() => setOpen(!isOpen)}
       >
         <Icon name="chevron" />
