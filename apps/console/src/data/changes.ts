@@ -1,13 +1,14 @@
 /**
  * Watches a prefix. The server throttles updates to a few batches per second. If the watch is
- * rejected, the displayed keys are polled instead.
+ * rejected, the displayed keys are polled until a retry succeeds.
  */
 import { signal } from '@preact/signals'
 import { useEffect } from 'preact/hooks'
 import type { Change, ChangeBatch, Key, RequestOf } from '../api.ts'
 import { reportChanges } from './keep-current.ts'
+import { hasPrefix } from './keys.ts'
 import { RequestError } from './request-error.ts'
-import { post } from './request.ts'
+import { isConnected, post } from './request.ts'
 import { login } from './session.ts'
 
 const MAX_CHANGES = 15
@@ -24,30 +25,31 @@ document.addEventListener('visibilitychange', () => (isHidden.value = document.h
 
 export function useChanges(request: RequestOf<'changes'>): void {
   const id = JSON.stringify(request)
-  const isWanted = !isPaused.value && !isHidden.value
+  // A watch on a broken link can stay open without delivering anything, so it is replaced.
+  const isWanted = !isPaused.value && !isHidden.value && isConnected.value
   // Keep `isLive` set when switching watches, so that the badge does not flicker.
   useEffect(() => () => (isLive.value = false), [isWanted])
   useEffect(() => {
     const stop = new AbortController()
-    let poller: ReturnType<typeof setInterval> | undefined
+    let retry: ReturnType<typeof setTimeout> | undefined
     const connect = (prefix: Key): void => {
       follow({ ...request, prefix }, stop.signal).catch((error: unknown) => {
         if (stop.signal.aborted) return
         const { reason, isTemporary } = RequestError.of(error)
         // A link can lead to permitted keys without limiting the search to them.
-        if (reason === 'denied' && request.listed.length > prefix.length)
+        if (reason === 'denied' && !hasPrefix(prefix, request.listed))
           return connect(request.listed)
         isLive.value = false
         markGap()
-        if (isTemporary) setTimeout(connect, RETRY_MS, prefix)
-        else poller = setInterval(reportChanges, RETRY_MS, null)
+        if (!isTemporary) reportChanges(null)
+        retry = setTimeout(connect, RETRY_MS, request.prefix)
       })
     }
     if (isWanted) connect(request.prefix)
     else markGap()
     return () => {
       stop.abort()
-      clearInterval(poller)
+      clearTimeout(retry)
       markGap()
     }
   }, [id, isWanted, login.value])
