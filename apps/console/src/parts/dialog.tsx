@@ -1,4 +1,4 @@
-/** Confirmation dialogs for writes. A dialog stays open if its write fails. */
+/** Confirmation dialogs for writes. A dialog stays open, or reopens, if its write fails. */
 import type { ComponentChildren } from 'preact'
 import { useContext, useEffect, useId, useLayoutEffect, useRef, useState } from 'preact/hooks'
 import { signal } from '@preact/signals'
@@ -10,6 +10,8 @@ import { MayWrite } from './write-scope.tsx'
 
 /** The open dialog. Its props are captured on opening, so background refreshes do not affect it. */
 export const openDialog = signal<ComponentChildren>(null)
+/** Whether the user closed the dialog during its action. It stays mounted until the result is known. */
+export const isDismissed = signal(false)
 
 /** A button that opens a dialog. Disabled unless editing is enabled and permitted. */
 export function WriteButton({
@@ -18,7 +20,10 @@ export function WriteButton({
   kind,
 }: Parent & { dialog: ComponentChildren; kind?: 'primary' | 'small' }) {
   const readOnly = isEditing.value ? undefined : 'The page is read-only: switch on “Allow editing”'
-  const obstacle = useContext(MayWrite) ? readOnly : 'Your roles do not permit this change'
+  const pending = isDismissed.value ? 'Another change is still in progress' : undefined
+  const obstacle = useContext(MayWrite)
+    ? (readOnly ?? pending)
+    : 'Your roles do not permit this change'
   return (
     <button
       type="button"
@@ -44,23 +49,33 @@ interface DialogProps extends Parent {
 
 export function Dialog({ title, confirm, isDestructive, hasDraft, action, children }: DialogProps) {
   const dialog = useRef<HTMLDialogElement>(null)
+  const failure = useRef<HTMLDivElement>(null)
   const titleId = useId()
   const close = (): void => dialog.current?.close('finished')
   const { submit, isBusy, error } = useSubmit(async () => {
-    await action?.().finally(refreshAll)
-    close()
+    try {
+      await action?.()
+      if (dialog.current?.open) close()
+      else openDialog.value = null
+    } finally {
+      isDismissed.value = false
+      refreshAll()
+    }
   })
-  const isSuspended = mustSignIn.value
   // A draft waits for its user to sign in again, and must not appear above the sign-in form.
+  const isSuspended = mustSignIn.value || isDismissed.value
   useLayoutEffect(() => dialog.current?.[isSuspended ? 'close' : 'showModal'](), [isSuspended])
+  // The dialog can reopen while the user types elsewhere, and a keystroke must not press Cancel.
+  useLayoutEffect(() => failure.current?.focus(), [error, isSuspended])
   useEffect(() => {
-    onbeforeunload = hasDraft && !isSuspended ? (event) => event.preventDefault() : null
+    onbeforeunload = hasDraft && !mustSignIn.value ? (event) => event.preventDefault() : null
     return () => (onbeforeunload = null)
-  }, [hasDraft, isSuspended])
+  }, [hasDraft, mustSignIn.value])
   // Browsers do not let a page cancel every Escape, so reopen the dialog instead.
   const onClose = (): void => {
-    if (isSuspended) return
-    if (hasDraft && !dialog.current?.returnValue && !window.confirm('Discard your changes?'))
+    if (isSuspended || dialog.current?.open !== false) return
+    if (isBusy && !dialog.current?.returnValue) isDismissed.value = true
+    else if (hasDraft && !dialog.current?.returnValue && !window.confirm('Discard your changes?'))
       dialog.current?.showModal()
     else openDialog.value = null
   }
@@ -68,17 +83,22 @@ export function Dialog({ title, confirm, isDestructive, hasDraft, action, childr
     <dialog ref={dialog} aria-labelledby={titleId} onClose={onClose} onClickCapture={ignoreRepeat}>
       <form class="stack" onSubmit={submit}>
         <h2 id={titleId}>{title}</h2>
-        {children}
+        {/* Text that was typed during the write would be lost when the dialog closes. */}
+        <fieldset class="stack" disabled={isBusy}>
+          {children}
+        </fieldset>
         {error && (
-          <Notice tone="critical">
-            <p>{error.message}</p>
-            {error.isTemporary && (
-              <p>The outcome is unknown. Retry only if the change is safe to apply twice.</p>
-            )}
-          </Notice>
+          <div ref={failure} tabIndex={-1}>
+            <Notice tone="critical">
+              <p>{error.message}</p>
+              {error.isTemporary && (
+                <p>The outcome is unknown. Retry only if the change is safe to apply twice.</p>
+              )}
+            </Notice>
+          </div>
         )}
         <div class="row end">
-          <button type="button" onClick={close}>
+          <button type="button" onClick={isBusy ? () => dialog.current?.close() : close}>
             {isBusy ? 'Close' : 'Cancel'}
           </button>
           <button

@@ -1,10 +1,9 @@
 /** Dialogs for retrying and discarding jobs. */
-import { useEffect, useMemo } from 'preact/hooks'
 import type { Job, RequestOf } from '../api.ts'
 import { counted } from '../data/format.ts'
 import { request } from '../data/request.ts'
 import { Fields } from '../database/json.tsx'
-import { Dialog } from '../parts/dialog.tsx'
+import { Dialog, isDismissed } from '../parts/dialog.tsx'
 
 export type Target = Pick<RequestOf<'jobs'>, 'database' | 'queue'>
 type DeadVerb = RequestOf<'changeDeadJob'>['verb']
@@ -51,12 +50,10 @@ export function AllDeadDialog({
   ...change
 }: RequestOf<'changeDeadJobs'> & { count: number }) {
   const { confirm, effect } = change.verb === 'retry' ? RETRY : DISCARD
-  const closed = useMemo(() => new AbortController(), [])
-  useEffect(() => () => closed.abort(), [])
   const action = async (): Promise<void> => {
     let after: string | undefined
     do after = (await request('changeDeadJobs', { ...change, after })).next ?? undefined
-    while (after !== undefined && !closed.signal.aborted)
+    while (after !== undefined && !isDismissed.value)
   }
   return (
     <Dialog

@@ -10,7 +10,7 @@ import { isEditing, login, mustSignIn, replaceSession } from '../data/session.ts
 import { KeysView } from '../keys/keys-view.tsx'
 import { LeasesView } from '../leases/leases-view.tsx'
 import { LocksView } from '../leases/locks-view.tsx'
-import { openDialog } from '../parts/dialog.tsx'
+import { isDismissed, openDialog } from '../parts/dialog.tsx'
 import { Icon } from '../parts/icon.tsx'
 import { Notice } from '../parts/layout.tsx'
 import { toggleTheme } from '../parts/theme.ts'
@@ -45,6 +45,9 @@ export function App() {
       <Sidebar cluster={cluster} />
       <main class="stack">
         {!isConnected.value && <Disconnected cluster={cluster.data} />}
+        {isDismissed.value && (
+          <Notice>A change is still in progress. If it fails, its dialog reopens.</Notice>
+        )}
         <Page cluster={cluster} />
       </main>
       {openDialog.value}
