@@ -36,7 +36,7 @@ interface Responses {
   deletePrefix: null
 
   history: History
-  deletions: readonly Deletion[]
+  deletions: Deletions
   previewRestore: Preview
   restore: null
 
@@ -50,7 +50,7 @@ interface Responses {
   changeDeadJobs: { next: Key | null }
   cancelJob: null
 
-  leases: { total: number; leases: readonly Lease[]; next: number | null }
+  leases: { total: number; leases: readonly Lease[]; previous: number | null; next: number | null }
   lease: Lease | null
   locks: { locks: readonly Lock[]; isComplete: boolean }
 
@@ -193,6 +193,12 @@ export interface History {
    * most recent creation.
    */
   readonly hasDeletions: boolean
+}
+
+export interface Deletions {
+  /** Sorted newest first. */
+  readonly deletions: readonly Deletion[]
+  readonly hasMore: boolean
 }
 
 export interface Deletion {

@@ -1,7 +1,7 @@
 /**
  * Cursor-based pagination. Cursors are forward-only, so the client keeps a stack for going back.
  */
-import { useRef, useState } from 'preact/hooks'
+import { useEffect, useRef, useState } from 'preact/hooks'
 import type { RequestOf, ResponseOf } from '../api.ts'
 import { number } from '../data/format.ts'
 import type { Query } from '../data/keep-current.ts'
@@ -46,6 +46,10 @@ interface PagerProps {
 export function Pager({ pages: { query, cursors, go }, shown, count }: PagerProps) {
   const offset = cursors.at(-1)?.offset ?? 0
   const after = query.data?.next ?? null
+  // Go back if deletions have emptied the last page.
+  useEffect(() => {
+    if (shown === 0 && after === null && cursors.length > 0) go(cursors.slice(0, -1))
+  }, [shown, after, cursors.length])
   if (shown === 0 && offset === 0) return null
   return (
     <footer class="pager row spread">

@@ -22,6 +22,11 @@ const shown = signal<'Changes' | 'Value'>('Changes')
 export function KeyHistory({ name, current }: Props) {
   const [upTo, setUpTo] = useState(0)
   const query = useQuery('history', { key: name, revision: upTo }, { below: name })
+  const newest = upTo > 0 && (
+    <button class="small" onClick={() => setUpTo(0)}>
+      Newest
+    </button>
+  )
   return (
     <Loaded query={query}>
       {({ versions, hasMore, hasDeletions }) => {
@@ -30,19 +35,16 @@ export function KeyHistory({ name, current }: Props) {
         const limits = `The history goes back to the last compaction${hasDeletions ? '' : ', and on etcd to the last deletion'}.`
         if (revision === undefined)
           return (
-            <Empty icon="leases" title="No history">
+            <Empty icon="leases" title={newest ? 'No older versions' : 'No history'}>
               {limits}
+              {newest}
             </Empty>
           )
         return (
           <>
             <div class="history">
               <nav aria-label="Versions">
-                {upTo > 0 && (
-                  <button class="small" onClick={() => setUpTo(0)}>
-                    Newest
-                  </button>
-                )}
+                {newest}
                 {versions.map((version) => (
                   <a
                     key={version.revision}

@@ -1,4 +1,4 @@
-import type { Change, Deletion, Key } from '../api.ts'
+import type { Change, Deletion, Deletions, Key } from '../api.ts'
 import { isLive, recentChanges } from '../data/changes.ts'
 import { counted, number } from '../data/format.ts'
 import { useQuery } from '../data/query.ts'
@@ -37,7 +37,7 @@ export function PrefixPane({ prefix }: { prefix: Key }) {
           Deleted keys
         </a>
       </nav>
-      {showsDeleted ? <Deletions prefix={prefix} /> : <Changes />}
+      {showsDeleted ? <DeletedKeys prefix={prefix} /> : <Changes />}
     </Card>
   )
 }
@@ -83,7 +83,7 @@ function ChangeRow({ change: { key, type, revision } }: { change: Change }) {
   )
 }
 
-function Deletions({ prefix }: { prefix: Key }) {
+function DeletedKeys({ prefix }: { prefix: Key }) {
   const unsupported = (
     <Empty icon="note" title="etcd does not list deleted keys">
       <p>If you know a revision at which they existed, they can be restored.</p>
@@ -92,14 +92,14 @@ function Deletions({ prefix }: { prefix: Key }) {
   )
   return (
     <Loaded query={useQuery('deletions', { prefix }, { below: prefix })} unsupported={unsupported}>
-      {(deletions) =>
+      {({ deletions, hasMore }) =>
         deletions.length === 0 ? (
           <Empty icon="ok" title="No deleted keys">
             They are listed here until the history is compacted.
           </Empty>
         ) : (
           <>
-            <RestoreAll prefix={prefix} deletions={deletions} />
+            <RestoreAll prefix={prefix} deletions={deletions} hasMore={hasMore} />
             <Table texts={['Deleted']} numbers={['Keys', 'Revision', 'Action']}>
               {deletions.map((deletion) => (
                 <DeletionRow key={deletion.revision} {...deletion} />
@@ -116,12 +116,15 @@ function Deletions({ prefix }: { prefix: Key }) {
  * A button that undoes several deletions at once. Kubernetes and most scripts delete keys one by
  * one, so each key is listed as a separate deletion.
  */
-function RestoreAll({ prefix, deletions }: { prefix: Key; deletions: readonly Deletion[] }) {
+function RestoreAll({ prefix, deletions, hasMore }: Deletions & { prefix: Key }) {
   const revisions = deletions.map(({ revision }) => revision)
   const before = { prefix, revision: Math.min(...revisions) - 1 }
   return (
     <div class="row spread padded">
-      <p class="muted">{counted(deletions.length, 'recent deletion')}</p>
+      <p class="muted">
+        {counted(deletions.length, 'recent deletion')}
+        {hasMore && '. Older deletions appear once these are restored.'}
+      </p>
       <div class="row">
         <WriteButton kind="small" dialog={<RestoreDialog {...before} />}>
           Restore from a revision
@@ -130,7 +133,7 @@ function RestoreAll({ prefix, deletions }: { prefix: Key; deletions: readonly De
           kind="small"
           dialog={<RestoreDialog {...before} until={Math.max(...revisions)} />}
         >
-          Restore all
+          {hasMore ? 'Restore these' : 'Restore all'}
         </WriteButton>
       </div>
     </div>

@@ -19,26 +19,19 @@ export function LeasesView() {
 
 function AllLeases({ offset }: { offset: number }) {
   const query = useQuery('leases', { offset }, POLLED)
-  const next = query.data?.next
+  const { previous = null, next = null } = query.data ?? {}
   const pages = (
     <>
-      {offset > 0 && (
-        <a class="button small" href={hrefOf('leases')}>
-          First page
-        </a>
-      )}
-      {next && (
-        <a class="button small" href={hrefOf('leases', { offset: String(next) })}>
-          Next page
-        </a>
-      )}
+      <PageLink offset={previous ? 0 : null} label="First page" />
+      <PageLink offset={previous} label="Previous page" />
+      <PageLink offset={next} label="Next page" />
     </>
   )
   return (
     <Card title={query.data ? counted(query.data.total, 'lease') : 'Leases'} aside={pages}>
       <Loaded query={query} denied="Listing leases requires read permission for all leased keys.">
-        {({ leases }) =>
-          leases.length > 0 ? (
+        {({ leases, total }) =>
+          total > 0 ? (
             <LeaseTable leases={leases} />
           ) : (
             <Empty icon="leases" title="No leases">
@@ -53,9 +46,19 @@ function AllLeases({ offset }: { offset: number }) {
   )
 }
 
-function OneLease({ id }: { id: Id }) {
+function PageLink({ offset, label }: { offset: number | null; label: string }) {
+  if (offset === null) return null
   return (
-    <Card title={`Lease ${id}`} aside={<a href={hrefOf('leases')}>All leases</a>}>
+    <a class="button small" href={hrefOf('leases', { offset: String(offset) })}>
+      {label}
+    </a>
+  )
+}
+
+function OneLease({ id }: { id: Id }) {
+  const list = hrefOf('leases', { offset: route.value.offset })
+  return (
+    <Card title={`Lease ${id}`} aside={<a href={list}>All leases</a>}>
       <Loaded query={useQuery('lease', { id }, POLLED)}>
         {(lease) =>
           lease ? (
@@ -92,7 +95,7 @@ function LeaseTable({ leases }: { leases: readonly Lease[] }) {
             </span>
           </td>
           <td>
-            <a class="mono" href={hrefOf('leases', { id })}>
+            <a class="mono" href={hrefOf('leases', { id, offset: route.value.offset })}>
               {id}
             </a>
           </td>

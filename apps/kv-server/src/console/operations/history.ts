@@ -13,6 +13,8 @@ const PAGE = 30
 const RESTORE_BATCH = 64
 /** The most deletions that a member lists. */
 const MAX_DELETIONS = 1_000
+/** Less than `MAX_DELETIONS`, so that the listed deletions can be restored although more follow. */
+const LISTED_DELETIONS = 500
 
 /** The keys under a prefix at a revision. */
 interface Source {
@@ -33,11 +35,18 @@ export const HISTORY_OPERATIONS: Handlers<'history' | 'deletions' | 'previewRest
         hasDeletions: listed !== null,
       }
     },
-    deletions: ({ prefix }, caller) => listDeletions(prefix, PAGE, caller),
+    async deletions({ prefix }, caller) {
+      const found = await listDeletions(prefix, LISTED_DELETIONS + 1, caller)
+      return {
+        deletions: found.slice(0, LISTED_DELETIONS),
+        hasMore: found.length > LISTED_DELETIONS,
+      }
+    },
     async previewRestore(request, caller) {
       const preview = { count: 0, keys: [] as string[] }
       for (const source of await listSources(request, caller)) {
         preview.count += source.count ?? 0
+        if (preview.keys.length === PREVIEW_KEYS) continue
         for await (const pairs of readDeleted(source, true, caller)) {
           preview.keys.push(
             ...pairs.slice(0, PREVIEW_KEYS - preview.keys.length).map(({ key }) => formatKey(key)),

@@ -15,8 +15,11 @@ const QUEUE_SHOWN = 20
 const VALUE_SHOWN_BYTES = 200
 
 export const LEASE_OPERATIONS: Handlers<'leases' | 'lease' | 'locks'> = {
-  async leases({ offset }, caller) {
+  async leases(request, caller) {
     const ids = await leaseIds(caller)
+    // The requested page can be past the end, because leases expire.
+    const lastPage = Math.max(0, Math.ceil(ids.length / PAGE) - 1)
+    const offset = Math.min(request.offset, lastPage * PAGE)
     const next = offset + PAGE
     return {
       total: ids.length,
@@ -25,6 +28,7 @@ export const LEASE_OPERATIONS: Handlers<'leases' | 'lease' | 'locks'> = {
         (lease) => describe(lease, KEYS_IN_LIST),
         caller,
       ),
+      previous: offset > 0 ? Math.max(0, offset - PAGE) : null,
       next: next < ids.length ? next : null,
     }
   },
