@@ -168,3 +168,14 @@ test.runIf(hasChromium)("the drawing is on a phone's first screen", async () => 
   const controls = (await page.getByRole('region', { name: 'Time' }).boundingBox())!
   expect(drawing.y + drawing.height).toBeLessThan(controls.y)
 })
+
+const PHONE = { viewport: { width: 390, height: 664 }, hasTouch: true, isMobile: true }
+
+test.runIf(hasChromium)('a phone shows why a proposal was rejected', async () => {
+  const page = await open('', PHONE)
+  await button(page, 'Propose').tap()
+  const notice = (await page.getByRole('status').getByText('has no leader').boundingBox())!
+  const controls = (await page.getByRole('region', { name: 'Time' }).boundingBox())!
+  expect(notice.y).toBeGreaterThan(0)
+  expect(notice.y + notice.height).toBeLessThan(controls.y)
+})

@@ -4,7 +4,7 @@ import { createRandom } from '@coracle/simulator/internal'
 import { scaled } from '@coracle/tooling-vitest/long'
 import { describe, expect, test } from 'vitest'
 import { explainBlockedStart } from '../src/explain/first-start.ts'
-import { notesOf } from '../src/explain/notes.ts'
+import { explainRejection, notesOf } from '../src/explain/notes.ts'
 import { RULES } from '../src/explain/rules.ts'
 import { addressOf, placeOf } from '../src/run/address.ts'
 import * as moves from '../src/run/moves.ts'
@@ -96,6 +96,36 @@ test('explains that the first election waits for a stopped node, until it restar
   expect(explainBlockedStart(timeline.frame(61))).toContain('restart S3')
   expect(moves.leaderOf(timeline.frame(timeline.end))).toBeDefined()
   expect(explainBlockedStart(timeline.frame(timeline.end))).toBeNull()
+})
+
+test('a majority without the first leader either elects another, or the page explains why not', () => {
+  const explanations = new Set<string | null>()
+  for (let steps = 9; steps <= 13; steps += 1) {
+    const timeline = open(`#moves=advance*${steps},partition S1 | S2 S3 S4 S5,advance*80`)
+    const frame = timeline.frame(timeline.end)
+    explanations.add(explainBlockedStart(frame))
+    expect(explainBlockedStart(frame) === null).toBe(moves.leaderOf(frame) !== undefined)
+  }
+  expect([...explanations]).toEqual([
+    expect.stringContaining('A new cluster needs'),
+    expect.stringMatching(/^S2, S3, S4 and S5 did not learn .*heal the partition/),
+    null,
+  ])
+})
+
+test.each([
+  ['forward S2 x=1', 'S2 has no leader to forward to.'],
+  ['forward S2 x=1,advance*2', 'S2 has no leader to forward to.'],
+  ['forward S2 x=1,advance*20', null],
+  ['forward S2 x=1,crash S3', null],
+  ['advance*9,propose S1 x=1', 'S1 accepted 0 of 1 proposals: leadership is in doubt.'],
+  ['advance*20,stranger S6,campaign S6', 'S6 cannot campaign.'],
+  [
+    'advance*20,change S1 remove S1,advance*2,forward S2 x=1,advance*2',
+    'S1 rejected the proposal that S2 forwarded.',
+  ],
+])('after the actions %s, the rejection notice is %s', (actions, notice) => {
+  expect(explainRejection(open(`#moves=${actions}`).frames)).toBe(notice)
 })
 
 test.each(scaled([FREE_PLAY], files))(

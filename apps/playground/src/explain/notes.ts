@@ -47,9 +47,12 @@ const REASONS: Readonly<Record<string, string>> = {
 /** Maps each entry type to the rule under which a leader appends it. */
 const APPENDED_BY = { command: RULES.propose, 'no-op': RULES.noOp, membership: RULES.change }
 
+const REJECTION_STEPS = 4
+
 export function notesOf(frame: Frame, before: Frame): readonly Note[] {
   const facts = [
     factOfMove(frame),
+    factOfRejection(frame),
     ...frame.events.map((event) => factOf(event, frame, before)),
     ...frame.nodes.map((node) => factOfApplying(node, nodeOf(before, node.id))),
   ].filter((fact) => fact !== null)
@@ -64,7 +67,30 @@ export function notesOf(frame: Frame, before: Frame): readonly Note[] {
   }))
 }
 
-function factOfMove({ move, events }: Frame): Fact | null {
+/** Explains why the latest action was rejected. The text outlasts a few steps, so that it can be read. */
+export function explainRejection(past: readonly Frame[]): string | null {
+  for (const frame of past.slice(-REJECTION_STEPS).toReversed()) {
+    const fact = factOfRejection(frame)
+    if (fact !== null) return `${fact[1]}.`
+    if (frame.move !== 'advance') break
+  }
+  return null
+}
+
+function factOfRejection({ move, events }: Frame): Fact | null {
+  const [name, id] = move.split(' ')
+  if (name === 'campaign' && events.length === 0) return [null, `${id} cannot campaign`]
+  for (const event of events) {
+    if (event.type === 'request-refused') return [null, event.why]
+    if (event.type !== 'message-delivered') continue
+    const { message } = event
+    if (message.type === 'propose-reply' && message.accepted === 0)
+      return [null, `${message.from} rejected the proposal that ${message.to} forwarded`]
+  }
+  return null
+}
+
+function factOfMove({ move }: Frame): Fact | null {
   const [name, ...words] = (move.split('\n').at(-1) ?? '').split(' ')
   const [id, command] = words
   if (name === 'crash') return [RULES.restart, `${id} crashed`]
@@ -78,7 +104,6 @@ function factOfMove({ move, events }: Frame): Fact | null {
   if (name === 'forward') return [RULES.forward, `a client proposed ${command} to ${id}`]
   if (name === 'partition') return [null, `the network split into ${words.join(' ')}`]
   if (name === 'heal') return [null, 'the network healed']
-  if (name === 'campaign' && events.length === 0) return [null, `${id} cannot campaign`]
   return null
 }
 
@@ -88,7 +113,7 @@ function factOfApplying({ id, applied }: NodeView, before: NodeView | undefined)
 }
 
 function factOf(event: ScenarioEvent, frame: Frame, before: Frame): Fact | null {
-  if (event.type === 'request-refused') return [null, event.why]
+  if (event.type === 'request-refused') return null
   if (!('node' in event)) {
     const { type, from, to } = event.message
     const retry = type === 'propose' ? '; unlike the playground, a real node retries it' : ''

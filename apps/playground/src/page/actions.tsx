@@ -8,19 +8,18 @@ import {
   propose,
   removeMember,
 } from '../run/moves.ts'
-import { act, frame, place, selected } from './player.ts'
+import { act, frame, past, selected } from './player.ts'
 
 const NEEDS_LEADER = 'Only a leader can change the membership'
 
 export function Actions() {
   const node = selected.value
   if (node === undefined) return null
-  const { timeline, at } = place.value
   return (
     <footer class="row spread">
       <div class="row" role="group" aria-label={`Actions on ${node.id}`}>
         <span class="badge accent">{node.id}</span>
-        <Action label="Propose" move={propose(node, timeline.frames.slice(0, at + 1))} />
+        <Action label="Propose" move={propose(node, past.value)} />
         <Action
           label={node.role === 'down' ? 'Restart' : 'Crash'}
           widest="Restart"

@@ -1,9 +1,10 @@
 import type { NodeView } from '@coracle/simulator/scenario'
 import { explainBlockedStart } from '../explain/first-start.ts'
 import { colourOf } from '../explain/labels.ts'
+import { explainRejection } from '../explain/notes.ts'
 import { isRunning } from '../run/moves.ts'
 import { Messages } from './messages.tsx'
-import { frame, selected, selectedId } from './player.ts'
+import { frame, past, selected, selectedId } from './player.ts'
 import { pressable } from './pressable.ts'
 import { pixels, seatOf, VIEW_BOX } from './ring.ts'
 
@@ -12,11 +13,11 @@ const HELP =
 
 export function Cluster() {
   const { nodes } = frame.value
-  const blocked = explainBlockedStart(frame.value)
+  const fault = [explainRejection(past.value), explainBlockedStart(frame.value)].join(' ').trim()
   return (
     <>
-      <p class={blocked === null ? 'muted' : 'fault'} role="status">
-        {blocked ?? HELP}
+      <p class={fault === '' ? 'muted' : 'fault'} role="status">
+        {fault || HELP}
       </p>
       <svg viewBox={VIEW_BOX}>
         {nodes.flatMap((node, at) =>

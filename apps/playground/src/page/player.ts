@@ -23,6 +23,8 @@ const goal = signal(0)
 export const isPlaying = computed(() => place.value.at < goal.value)
 export const stepMs = computed(() => STEP_MS / speed.value)
 export const frame = computed(() => place.value.timeline.frame(place.value.at))
+/** The frames up to and including the current frame. */
+export const past = computed(() => place.value.timeline.frames.slice(0, place.value.at + 1))
 export const frameBefore = computed(() =>
   place.value.timeline.frame(Math.max(0, place.value.at - 1)),
 )
