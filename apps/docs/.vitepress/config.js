@@ -3,7 +3,7 @@ import { join } from 'node:path'
 import { defineConfig } from 'vitepress'
 import { anchorOf } from '../../../tooling/tasks/markdown.js'
 import { linksToRoutes, MANUAL, PLAYGROUND, routeOf, SITE, targetOf } from './routes.js'
-import { searchOptions } from './search.js'
+import { anchorCodes, searchOptions } from './search.js'
 
 /** Builds sidebar items from a list of links, which may be nested. */
 function itemsOf(page, list) {
@@ -94,7 +94,12 @@ export default defineConfig({
     anchor: { slugify: anchorOf },
     attrs: { disable: true },
     config: (markdown) =>
-      markdown.use(linksToRoutes).use(bracketsAsText).use(diagrams).use(stackedTables),
+      markdown
+        .use(linksToRoutes)
+        .use(bracketsAsText)
+        .use(diagrams)
+        .use(stackedTables)
+        .use(anchorCodes),
   },
   // The search index is large, but loads on demand.
   vite: { build: { chunkSizeWarningLimit: 2_000 } },

@@ -13,19 +13,55 @@ const read = (route) => readFileSync(join(SITE, route), 'utf8')
 const exact = (names) => names.map((name) => ` ^${name}$ `).join('')
 const findCodes = (text) => text.match(/(?<=[`'"])[A-Z][A-Z_]{2,}(?=[`'"])/g) ?? []
 
-/** Marks each table row that begins with an error code as the code's definition. */
-const markCodes = (page) => page.replaceAll(/^\| `[^|]+/gm, (cell) => cell + exact(findCodes(cell)))
+/**
+ * A markdown-it plugin that gives an error code an anchor in the table row that defines it. Such a row
+ * begins with code, or has a cell that only lists codes.
+ */
+export function anchorCodes(markdown) {
+  markdown.core.ruler.push('code-anchors', ({ tokens }) => {
+    const seen = new Set()
+    for (const [at, { type, content, children }] of tokens.entries()) {
+      if (type !== 'inline' || tokens[at - 1].type !== 'td_open') continue
+      const beginsRow = tokens[at - 2].type === 'tr_open' && content.startsWith('`')
+      if (!beginsRow && !/^(`[A-Z_]+`(, )?)+$/.test(content)) continue
+      for (const token of children.filter(({ tag }) => tag === 'code')) {
+        const [code] = findCodes(`'${token.content}'`)
+        if (code === undefined || seen.has(code)) continue
+        seen.add(code)
+        token.attrSet('id', `code-${code}`)
+      }
+    }
+  })
+}
+
+/** Ends each section with a subsection for each code that it defines, so that a result opens the row. */
+function addCodeSections(html) {
+  return html.replaceAll(/<h(\d).*?(?=<h\d|$)/gs, (section, level) => {
+    const tag = `h${Number(level) + 1}`
+    const subsections = [...section.matchAll(/ id="(code-([A-Z_]+))"/g)].map(
+      ([, id, code]) => `<${tag}>${code}<a href="#${id}"></a></${tag}>${exact([code])}\n`,
+    )
+    return section + subsections.join('')
+  })
+}
+
+/** The manual names an instance after the last word of its type, as in `node`, except for these. */
+const INSTANCES = {
+  RunningKvStore: ['kv', 'store'],
+  OpenDatabase: ['db'],
+  EtcdClient: ['etcd', 'client'],
+}
 
 function namesOfMethod(name, owner, seenMethods) {
-  // The manual calls an instance of `RunningNode` "node".
-  const instance = owner.replace(/.+(?=[A-Z])/, '').toLowerCase()
+  const instances = INSTANCES[owner] ?? [owner.replace(/.+(?=[A-Z])/, '').toLowerCase()]
+  const qualified = [owner, ...instances].map((prefix) => `${prefix}.${name}`)
   // The dozen methods named `snapshot` must not displace the guides about snapshots.
   const isFoundAlone = /[A-Z]/.test(name) || !seenMethods.has(name)
   seenMethods.add(name)
-  return [`${name}()`, `${owner}.${name}`, `${instance}.${name}`, ...(isFoundAlone ? [name] : [])]
+  return [`${name}()`, ...qualified, ...(isFoundAlone ? [name] : [])]
 }
 
-/** Reduces an API page to its headings, each followed by the names that the section defines. */
+/** Reduces an API page to its headings, each followed by the names and codes that the section defines. */
 function outlineApi(page, seenMethods) {
   let owner
   const textOf = (section) => {
@@ -35,7 +71,9 @@ function outlineApi(page, seenMethods) {
     const properties = section.match(/(?<=^\| <a id="api-property-\S+<\/a> `)\w+/gm) ?? []
     if (level !== '###' || section.includes('\nRe-exports ')) return properties.join(' ')
     owner = name
-    return exact([name, name + call, ...(name.endsWith('Code') ? findCodes(section) : [])])
+    const names = exact([name, name + call, ...(name.endsWith('Code') ? findCodes(section) : [])])
+    const rows = section.match(/^\| `[A-Z_]+`[^|]*\|/gm)
+    return rows === null ? names : `${names}\n\n| |\n|---|\n${rows.join('\n')}`
   }
   const sections = page.split(/^(?=#+ \w)/m)
   return sections.map((section) => `${section.split('\n')[0]}\n\n${textOf(section)}\n\n`).join('')
@@ -56,10 +94,10 @@ function render(source, env, markdown) {
   const route = env.relativePath
   // Listings of directories and copies of other files are not part of the manual.
   if (/^repository\/(?!.*[A-Z]\.md$)/.test(route)) return ''
-  if (!apiOutlines.has(route)) return markdown.render(markCodes(source), env)
+  if (!apiOutlines.has(route)) return addCodeSections(markdown.render(source, env))
   // Headings such as "Properties" are dropped only now, because they affect the anchors of the others.
   const html = markdown.render(apiOutlines.get(route), env)
-  return html.replaceAll(/^<h(4.*|\d.*\n(?!<p>))/gm, '')
+  return addCodeSections(html.replaceAll(/^<h(4.*|\d.*\n(?!<p>))/gm, ''))
 }
 
 /** VitePress serializes the functions in `miniSearch` for the browser, so they must be self-contained. */
@@ -81,24 +119,35 @@ export const searchOptions = {
         // Only case distinguishes the type `Storage` and the code `BUSY` from ordinary words.
         if (term.startsWith('^')) return /[a-z][A-Z]|_/.test(term) ? term.toLowerCase() : term
         // Drops stop words and strips suffixes, so that "retrying" finds "retries".
-        return /^(an?|and|as|for|how|in|of|on|the|to|with)$/i.test(term)
+        const stopWords =
+          /^(an?|and|are|as|be|can|do|does|for|from|how|i|if|in|is|it|my|of|on|or|should|the|there|to|we|what|when|where|which|why|with|you|your)$/i
+        return stopWords.test(term)
           ? null
           : term.toLowerCase().replace(/(?<=...)(ying|ies|ied|y|ing|ed|es|e|(?<!s)s)$/, '')
       },
     },
     searchOptions: {
-      boostTerm: (term) => (term.startsWith('^') ? 1000 : term.includes('_') ? 10 : 1),
+      // The qualified name `client.get` outweighs the core's `get`.
+      boostTerm: (term) =>
+        term.startsWith('^') ? (term.includes('.') ? 1e7 : 1000) : term.includes('_') ? 10 : 1,
       // Short stems would match too many unrelated words, and codes would match each other.
       fuzzy: (term) => (term.length > 6 && !/[\^_]/.test(term) ? 1 : false),
-      // Rank guides above design pages, and both above API symbols.
-      boostDocument: (id) =>
-        /^\/(start|build|operate)\//.test(id)
-          ? 2
-          : id.startsWith('/api/')
-            ? 0.3
-            : /^\/(design|internals)\//.test(id)
-              ? 1
-              : 1.5,
+      boostDocument: (id, term) => {
+        const isCore =
+          /^\/core\/|\/(raft-core(?!\/groups)|storage-(memory|level)|transport-(tcp|grpc)|kv-state-machine)\//.test(
+            id,
+          )
+        const isRow = id.includes('#code-')
+        // Among definitions, the core's come first. A package's own row precedes a guide's row, and the type.
+        if (term.startsWith('^')) {
+          const kind = isRow ? (/^\/(api|repository)\//.test(id) ? 20 : 10) : 1
+          return kind * (isCore || id.startsWith('/reference/') ? 100 : 1)
+        }
+        // Otherwise, the core's guides rank above other guides, design pages, and symbols, in that order.
+        if (isRow || id.startsWith('/api/')) return 0.3
+        if (/^\/(design|internals)\/|CHANGELOG|src\/README/.test(id)) return 1
+        return isCore ? 2.5 : 2
+      },
     },
   },
 }

@@ -29,13 +29,15 @@ await test('the search box opens the definition of an export, a method and a war
   for (const [query, url] of [
     ['startNode', /starting-a-node.html#startnode$/],
     ['node.backup()', /proposing-and-reading.html#backup$/],
-    ['NO_LEADER', /errors.html#warnings$/],
+    ['NO_LEADER', /errors.html#code-NO_LEADER$/],
   ]) {
     await page.getByRole('button', { name: 'Search' }).click()
     await page.getByRole('searchbox').fill(query)
     await page.waitForFunction(`${url}.test(document.querySelector('.result')?.href)`)
     await page.keyboard.press('Enter')
     await page.waitForURL(url)
+    await page.locator(new URL(page.url()).hash).waitFor()
+    await assertShowsSection(page)
   }
 })
 

@@ -96,18 +96,57 @@ await test('each error code finds its table row or, if no table has it, its type
         read(file).match(/(type \w+Code|readonly code) ?[=:]([\s|]+('\w+'|\w+Code))+/g) ?? [],
     )
     .flatMap((declaration) => declaration.match(/(?<=')[A-Z_]+(?=')/g) ?? [])
-  const firstCells = (html) => html.match(/<tr><td><code>.*?<\/td>/g)?.join('') ?? ''
-  const tables = listFiles(DIST, /\.html$/)
-    .map((file) => firstCells(read(file)))
+  const firstCells = listFiles(DIST, /\.html$/)
+    .map(read)
+    .join('')
+    .match(/<tr><td[^>]*><code.*?<\/td>/g)
     .join('')
   assertFound(
     codes.map((code) => {
       const word = new RegExp(`\\b${code}\\b`)
-      return word.test(tables)
-        ? [code, ({ html }) => word.test(firstCells(html))]
-        : [code, ({ html, title }) => title.endsWith('Code') && word.test(html)]
+      const isRow = ({ html }) =>
+        new RegExp(`^>[^<]*${code}[^<]*</code>((?!<tr>).)*</tr>`).test(html)
+      const isType = ({ html, title }) => title.endsWith('Code') && word.test(html)
+      return [code, (result) => isRow(result) || (!word.test(firstCells) && isType(result))]
     }),
   )
+})
+
+await test("a name or code that several packages have finds the core's first", () => {
+  for (const [query, page] of [
+    ['formatMetrics', '/api/raft-core/'],
+    ['Entry', '/api/raft-core/'],
+    ['backup()', '/api/(raft-core|kv-state-machine)/(?!groups)'],
+    ['UNAVAILABLE', '/raft-core/.*#code-UNAVAILABLE'],
+    ['OUTCOME_UNKNOWN', '/raft-core/.*#code-OUTCOME_UNKNOWN'],
+    ['NO_SPACE', '/kv-state-machine.*#code-NO_SPACE'],
+  ])
+    assert.match(search(query)[0].id, new RegExp(page), query)
+})
+
+await test('a call as the manual writes it finds the method first', () => {
+  for (const [query, owner] of [
+    ['kv.get', 'RunningKvStore'],
+    ['kv.watch', 'RunningKvStore'],
+    ['node.addMember()', 'RunningNode'],
+    ['etcd.get', 'EtcdClient'],
+    ['db.transaction', 'OpenDatabase'],
+  ]) {
+    const [result] = search(query)
+    assert.ok(defines(result, /\.(\w+)/.exec(query)[1]), `${query} finds ${result.id}`)
+    assert.equal(result.titles.at(-1), owner)
+  }
+})
+
+await test('a question has the same results as its keywords', () => {
+  const idsOf = (query) => search(query).map(({ id }) => id)
+  for (const [question, keywords] of [
+    ['how do I remove a node', 'remove node'],
+    ['Why is my leader slow?', 'leader slow'],
+    ['what does a lease do', 'lease?'],
+  ])
+    assert.deepEqual(idsOf(question), idsOf(keywords))
+  assert.ok(idsOf('how do I remove a node').some((id) => id.startsWith('/core/membership.')))
 })
 
 await test('a word that is also the name of many methods finds guides too', () => {
