@@ -29,16 +29,15 @@ function groupsOf(page, source = readFileSync(join(SITE, page), 'utf8'), level =
     })
 }
 
-/** Returns the reading path, and then one group per audience that ends with its API reference. */
+/** Returns a group for each section of the manual. A product's group ends with its API reference. */
 function sidebar() {
-  const api = groupsOf('api/index.md')
-  const [path, ...audiences] = groupsOf('README.md')
-  const groups = audiences.map((group) => {
-    const reference = api.find(({ text }) => text === group.text)
-    if (reference === undefined) throw new Error(`api.js has no section "${group.text}"`)
-    return { ...group, items: [...group.items, { ...reference, text: 'API reference' }] }
-  })
-  return [{ ...path, collapsed: false }, ...groups]
+  const groups = groupsOf('README.md')
+  for (const reference of groupsOf('api/index.md')) {
+    const group = groups.find(({ text }) => text === reference.text)
+    if (group === undefined) throw new Error(`README.md has no section "${reference.text}"`)
+    group.items.push({ ...reference, text: 'API reference' })
+  }
+  return groups.with(0, { ...groups[0], collapsed: false })
 }
 
 /** Renders `mermaid` code blocks as diagrams, as GitHub does. */
@@ -65,7 +64,7 @@ function stackedTables(markdown) {
       if (token.type === 'tr_open') column = 0
       if (token.type === 'th_open') labels.push(text)
       if (token.type !== 'td_open') continue
-      if (column > 0) token.attrSet('data-label', labels[column])
+      token.attrSet('data-label', labels[column])
       if (text.length > 40) table.attrSet('class', 'stacked')
       column += 1
     }

@@ -1,11 +1,13 @@
 import { mkdirSync, readdirSync, readFileSync, writeFileSync } from 'node:fs'
 import { dirname, join } from 'node:path'
+import { libraries } from '../../../tooling/tasks/libraries.js'
 import { linksOf } from '../../../tooling/tasks/markdown.js'
 import { isFolder, isInSite, MANUAL, ROOT, routeOf, SITE, targetOf } from './routes.js'
 
-/** Copies every repository file that is reachable from the home page into the site. */
+/** Copies every repository file that is reachable from the home page or a library's README into the site. */
 export function copyLinkedFiles() {
-  const reached = new Set([`${MANUAL}README.md`])
+  const readmes = libraries(ROOT).map(({ folder }) => `${folder}/README.md`)
+  const reached = new Set([`${MANUAL}README.md`, ...readmes])
   for (const path of reached) {
     const route = routeOf(path)
     const isPage = route.endsWith('.md')

@@ -82,6 +82,44 @@ await test('a method that is declared as a property shows its example', async ()
   assert.match(await example.innerText(), /^await writeFile/m)
 })
 
+await test('an API page lists its methods, and links to its guide and its own package', async () => {
+  const page = await open('/api/raft-core/proposing-and-reading.html')
+  const methods = await page.locator('h5', { hasText: '()' }).allInnerTexts()
+  const listed = await page.locator('#methods + ul a').allInnerTexts()
+  assert.deepEqual(
+    listed,
+    methods.map((heading) => heading.split('(')[0]),
+  )
+  await link(page, 'metrics').first().click()
+  await assertShowsSection(page)
+  const paths = await page
+    .locator('.vp-doc p > a[href]')
+    .evaluateAll((links) => links.map((a) => a.pathname))
+  assert.deepEqual(
+    new Set(paths.filter((path) => !path.startsWith('/api/raft-core/'))),
+    new Set(['/repository/packages/raft-core/README.html']),
+  )
+})
+
+await test('a stacked table shows the heading of every column', async () => {
+  const page = await open('/repository/packages/raft-core/README.html', 390)
+  const table = page.locator('table.stacked').first()
+  const headings = await table.locator('th').allTextContents()
+  const labels = await table
+    .locator('tbody tr:first-child td')
+    .evaluateAll((cells) => cells.map((cell) => getComputedStyle(cell, '::before').content))
+  assert.deepEqual(
+    labels.map((label) => label.replaceAll(/^"|:? "$/g, '')),
+    headings,
+  )
+})
+
+await test('the sidebar presents the core before the other products', async () => {
+  const page = await open('/')
+  const groups = await page.locator('.VPSidebar h2').allInnerTexts()
+  assert.deepEqual(groups.slice(0, 2), ['Start here', 'Core packages'])
+})
+
 await test('tables of options are neither cut off nor squeezed', async () => {
   for (const [path, width] of [
     ['/core/options.html', 390],
