@@ -11,6 +11,8 @@ const CHROMIUM = { 'user-agent': 'Mozilla/5.0 AppleWebKit/537.36 (KHTML, like Ge
 const FIREFOX = { 'user-agent': 'Mozilla/5.0 (rv:128.0) Gecko/20100101 Firefox/128.0' }
 const FOREIGN = { origin: 'http://page.example' }
 const REBOUND = { ...FOREIGN, host: 'page.example' }
+/** A site does not include the port, so browsers report another port of the host as `same-site`. */
+const SAME_SITE = { origin: 'http://127.0.0.1:1', 'sec-fetch-site': 'same-site' }
 const sameOrigin = (host: string): Headers => ({ host, origin: `http://${host}` })
 
 let keys = 0
@@ -44,6 +46,7 @@ describe('an embedded listener with default options', () => {
   test.each<[number, string, Headers]>([
     [403, 'another origin', FOREIGN],
     [403, 'another port', { origin: 'http://127.0.0.1:1' }],
+    [403, 'another port, with Sec-Fetch-Site', SAME_SITE],
     [403, 'a sandboxed frame', { origin: 'null' }],
     [403, 'a form', { ...FOREIGN, 'sec-fetch-site': 'cross-site', 'sec-fetch-dest': 'document' }],
     [403, 'a page behind a proxy that adds Upgrade', { ...FOREIGN, upgrade: 'websocket' }],
@@ -60,6 +63,7 @@ describe('an embedded listener with default options', () => {
 
   test.each<[string, string, Headers]>([
     ['403', 'another origin', { ...CHROMIUM, ...FOREIGN }],
+    ['403', 'another port', { ...FIREFOX, ...SAME_SITE }],
     ['403', 'a browser with a custom user agent', { ...FOREIGN, 'accept-language': 'en' }],
     ['421', 'a rebound name', { ...FIREFOX, ...REBOUND }],
     ['open', 'the same origin', { ...CHROMIUM, ...sameOrigin('localhost:1') }],
@@ -74,6 +78,11 @@ describe('an embedded listener with default options', () => {
 
   test.each<[number, string, Headers]>([
     [403, 'a script element', { 'sec-fetch-site': 'cross-site', 'sec-fetch-dest': 'script' }],
+    [
+      403,
+      'a script element on another port',
+      { 'sec-fetch-site': 'same-site', 'sec-fetch-dest': 'script' },
+    ],
     [421, 'a rebound name', { ...CHROMIUM, host: 'page.example' }],
     [200, 'a link', { 'sec-fetch-site': 'cross-site', 'sec-fetch-dest': 'document' }],
     [200, 'Prometheus', { host: 'db.example', 'user-agent': 'Prometheus/3.0.0' }],
