@@ -1,4 +1,5 @@
 /** Tests watch events that are delayed by a slow disk read for prevKv. */
+import { captureWarnings } from '@coracle/tooling-test-support/warnings'
 import { describe, expect, test, vi } from 'vitest'
 import { applyTo, loop, metaAt, open, rounds, signal, SlowFiles, until } from './on-disk.ts'
 import type { KvCommand } from '../src/index.ts'
@@ -36,9 +37,11 @@ async function watched() {
       await rounds(1_000)
     },
     failRead: async () => {
+      using warnings = captureWarnings(/disk fault/)
       await until(() => reads.length > 0)
       reads.shift()!(Promise.reject(new Error('EIO')))
       await rounds(100)
+      expect(warnings.messages).toEqual([expect.stringContaining('EIO')])
     },
     completeRead: async () => {
       await until(() => reads.length > 0)

@@ -1,3 +1,4 @@
+import { captureWarnings } from '@coracle/tooling-test-support/warnings'
 import { describe, expect, test, vi } from 'vitest'
 import { Columns } from '../src/engine/log/columns.ts'
 import type { DiskFault, DurableKvStateMachineOptions } from '../src/index.ts'
@@ -94,7 +95,9 @@ describe('disk faults', () => {
       const name = (await files.names()).find((each) => each.startsWith(kind))!
       // The first block's checksum follows the file header and the block's length.
       files.inner.readNow(name, 0, Infinity)[10]! ^= 1
+      using warnings = captureWarnings(/the store is corrupt/)
       await expect(open(files)).rejects.toThrow(/corrupt/)
+      expect(warnings.messages).toEqual([expect.stringContaining(name)])
     },
   )
 

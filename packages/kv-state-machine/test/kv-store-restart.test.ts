@@ -2,6 +2,7 @@ import { bootstrapMembership, memoryStateDisk } from '@coracle/raft-core'
 import { memoryDisk } from '@coracle/storage-memory'
 import { until, virtualWorld } from '@coracle/test-clock'
 import { memoryNetwork } from '@coracle/transport-memory'
+import { captureWarnings } from '@coracle/tooling-test-support/warnings'
 import { describe, expect, onTestFinished, test, vi } from 'vitest'
 import {
   durableKvStateMachine,
@@ -158,6 +159,7 @@ describe('a command of a later release', () => {
   const later = encodeCommand({ type: 'put', request: { key, value: key } }).with(1, 200)
 
   test('stops the store, also after a restart', async () => {
+    using warnings = captureWarnings(/node a has stopped/)
     const { kv, disk, stop } = await start()
     await expect(kv.node.propose(later)).rejects.toMatchObject({ code: 'STOPPED' })
     await stop()
@@ -166,15 +168,18 @@ describe('a command of a later release', () => {
       (error: unknown) => error,
     )
     expect(cause).toMatchObject({ message: expect.stringContaining('upgrade this member') })
+    expect(warnings.messages).toEqual(Array(2).fill(expect.stringContaining('unknown kind 200')))
   })
 
   test('fails the start if it is replayed', async () => {
+    using warnings = captureWarnings(/node a has stopped/)
     const stateMachine = kvStateMachine({ stopAtUnknownCommand: false })
     const { kv, disk, stop } = await start(memoryDisk(), { stateMachine })
     await kv.node.propose(later)
     await kv.put('key', 'value')
     await stop()
     await expect(start(disk, { maxApplyBytes: 1 })).rejects.toThrow('upgrade this member')
+    expect(warnings.messages).toEqual([expect.stringContaining('unknown kind 200')])
   })
 
   test('is skipped if stopAtUnknownCommand is false', async () => {

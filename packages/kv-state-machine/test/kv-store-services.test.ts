@@ -2,6 +2,7 @@ import { getEventListeners, once } from 'node:events'
 import { inspect } from 'node:util'
 import { RaftError } from '@coracle/raft-core'
 import { until, virtualWorld } from '@coracle/test-clock'
+import { captureWarnings } from '@coracle/tooling-test-support/warnings'
 import { LONG } from '@coracle/tooling-vitest/long'
 import { describe, expect, onTestFinished, test, vi } from 'vitest'
 import {
@@ -276,7 +277,7 @@ describe('a mirror', () => {
 
   test('does not warn if closing it aborts a callback', async () => {
     const { kv } = await startCluster()
-    using warn = vi.spyOn(process, 'emitWarning').mockImplementation(() => {})
+    using warnings = captureWarnings(/./)
     const onChange = vi.fn((): unknown =>
       once(new EventTarget(), 'never', { signal: mirror.ended }),
     )
@@ -285,7 +286,7 @@ describe('a mirror', () => {
     await until('the callback has started', () => onChange.mock.calls.length > 0)
     await mirror.close()
     await expect(onChange.mock.results[0]?.value).rejects.toMatchObject({ name: 'AbortError' })
-    expect(warn).not.toHaveBeenCalled()
+    expect(warnings.messages).toEqual([])
   })
 
   test(
@@ -365,9 +366,11 @@ describe('a mirror', () => {
     new KvError('FUTURE_REVISION'),
     Object.assign(new Error('the disk failed'), { code: 'UNAVAILABLE' }),
   ])('ends if the list fails with another error: $name', async (error) => {
+    using warnings = captureWarnings(/a mirror has stopped/)
     const { mirror, revision } = await relisting(error)
     await expect(mirror.reached(revision)).rejects.toBe(error)
     expect(mirror.ended.reason).toBe(error)
+    expect(warnings.messages).toEqual([expect.stringContaining(error.message)])
   })
 
   test('lists its keys only once, and then follows their changes', async () => {
@@ -540,6 +543,7 @@ test('an undefined bound does not delete every later key', async () => {
 })
 
 test('the quota rejects puts and grants, but not deletes, until a compaction', async () => {
+  using warnings = captureWarnings(/of its quota/)
   const { kv } = await startCluster({ ...SHORT_HISTORY, quotaBackendBytes: 250_000 })
   const value = new Uint8Array(100_000)
   const pending = [kv.put('key', value), kv.put('key', value)]
@@ -552,9 +556,11 @@ test('the quota rejects puts and grants, but not deletes, until a compaction', a
   expect(await kv.put('key', value)).toEqual({ revision: 5 })
   const full = await startCluster({ quotaBackendBytes: 1 })
   await expect(full.kv.leases.grant(9)).rejects.toMatchObject({ code: 'NO_SPACE' })
+  expect(warnings.messages).toEqual([expect.stringContaining('80% of its quota of 250000 bytes')])
 })
 
 test('a full store accepts writes again after all keys were deleted in one revision', async () => {
+  using warnings = captureWarnings(/of its quota/)
   const options = { ...SHORT_HISTORY, quotaBackendBytes: 100_000 }
   const { kv } = await startCluster(options, () =>
     kvStateMachine({ sweepAtOnce: 10, segmentBytes: 4_096 }),
@@ -567,6 +573,7 @@ test('a full store accepts writes again after all keys were deleted in one revis
   await sleep(5_000)
   expect(await putAll(kv, keys)).toMatchObject({ revision: 4 })
   await expect(putAll(kv, keys)).rejects.toMatchObject({ code: 'NO_SPACE' })
+  expect(warnings.messages).toEqual([expect.stringContaining('quota of 100000 bytes')])
 })
 
 test('a member does not reuse the ID of a lease that another member has revoked', async () => {

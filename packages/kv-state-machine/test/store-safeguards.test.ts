@@ -1,5 +1,6 @@
 /** No call of the typed API may cost other members more than its effects need, or fail silently. */
 import { inherited } from '@coracle/tooling-test-support/options'
+import { captureWarnings } from '@coracle/tooling-test-support/warnings'
 import { describe, expect, test } from 'vitest'
 import { durableKvStateMachine, encodeCommand, type KvTxn } from '../src/index.ts'
 import { toRange } from '../src/store/requests.ts'
@@ -40,12 +41,14 @@ describe('on disk', () => {
 
   test('if the previous values cannot be read, the error says that the delete was applied', async () => {
     const { kv, own, leader } = await start()
+    using warnings = captureWarnings(/disk fault/)
     own.delay = () => Promise.reject(new Error('a read failed'))
     await expect(kv.delete({ prefix: 'files/' }, { previous: true })).rejects.toMatchObject({
       code: 'OUTCOME_UNKNOWN',
       message: expect.stringContaining('was applied at revision 22'),
     })
     expect(await leader.kv.get('files/0')).toBeNull()
+    expect(warnings.messages).toEqual([expect.stringContaining('a read failed')])
   })
 
   test('the other members read at most 16 KiB for the small gets of each transaction', async () => {
@@ -104,12 +107,14 @@ describe('on disk', () => {
 
   test('if the results cannot be read, the error says that the transaction was applied', async () => {
     const { kv, own, leader } = await start()
+    using warnings = captureWarnings(/disk fault/)
     own.delay = () => Promise.reject(new Error('a read failed'))
     await expect(kv.txn(txn)).rejects.toMatchObject({
       code: 'OUTCOME_UNKNOWN',
       message: expect.stringContaining('the success branch of the transaction was applied'),
     })
     expect(await leader.kv.get('done')).not.toBeNull()
+    expect(warnings.messages).toEqual([expect.stringContaining('a read failed')])
   })
 })
 

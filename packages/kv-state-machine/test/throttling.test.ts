@@ -1,5 +1,6 @@
 /** Tests throttling of background work under client load. */
 import { memoryStateFiles, type StateFiles } from '@coracle/raft-core'
+import { captureWarnings } from '@coracle/tooling-test-support/warnings'
 import { describe, expect, test, vi } from 'vitest'
 import type { DurableKvStateMachine } from '../src/index.ts'
 import { metaAt, open, rounds, signal, until } from './on-disk.ts'
@@ -54,8 +55,10 @@ describe('snapshot transfer', () => {
     const ending = chunks.return!().then(ended)
     await rounds(100)
     expect(ended).not.toHaveBeenCalled()
+    using warnings = captureWarnings(/disk fault/)
     fail()
     await ending
+    expect(warnings.messages).toEqual([expect.stringContaining('EIO')])
   })
 
   test('a snapshot transfer is not throttled when clients are idle', async () => {

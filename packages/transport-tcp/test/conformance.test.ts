@@ -14,8 +14,10 @@ const SLOW =
 /** These tests only wait for real keepalive timeouts, so they can wait at the same time. */
 const WAITING = /keepalive timeout|maxConnections is low|connection (stalls|stops delivering)/
 
-// Some tests of the suite pass unusable addresses.
-beforeAll(() => captureWarnings(/cannot connect to node b/)[Symbol.dispose])
+// Some tests of the suite pass unusable addresses, or messages that cannot be sent.
+beforeAll(
+  () => captureWarnings(/cannot connect to node b|cannot send a message to "b"/)[Symbol.dispose],
+)
 
 networkTransportConformance({
   reportsDown: true,

@@ -201,11 +201,15 @@ describe('malformed input', () => {
     minLength: 1,
     maxLength: 5,
   })
+  /** Random bytes can also look like a message from an outdated peer. */
+  const REJECTED = /^node b (keeps rejecting connections|rejects the messages from)/
+  const KEEPS_REJECTING: unknown = expect.stringContaining('keeps rejecting connections')
   /** macOS queues at most 128 connections that have not been accepted yet. */
   const CALLERS = 100
   const samples = (): Uint8Array[][] => fc.sample(garbage, CALLERS)
 
   test('closes connections that send random bytes before the handshake, without throwing', async () => {
+    using warnings = captureWarnings(REJECTED)
     const node = await startNode('b', { handshakeTimeoutMs: 200 })
     const callers = samples().map((pieces) => {
       const caller = call(node.port)
@@ -213,6 +217,7 @@ describe('malformed input', () => {
       return caller.closed
     })
     await Promise.all(callers)
+    expect(warnings.messages).toContainEqual(KEEPS_REJECTING)
     expect(refusals(node)).toHaveLength(CALLERS)
     await expectReachable(node, startNode)
   })
@@ -220,6 +225,7 @@ describe('malformed input', () => {
   test.each(['messages', 'snapshot'] as const)(
     'closes a %s connection that sends invalid payloads after the handshake',
     async (purpose) => {
+      using warnings = captureWarnings(REJECTED)
       const node = await startNode('b')
       const callers = samples().map((pieces, at) => {
         const caller = call(node.port)
@@ -230,11 +236,13 @@ describe('malformed input', () => {
         return caller.closed
       })
       await Promise.all(callers)
+      expect(warnings.messages).toContainEqual(KEEPS_REJECTING)
       await expectReachable(node, startNode)
     },
   )
 
   test('closes a connection that sends unframed data after the handshake', async () => {
+    using warnings = captureWarnings(REJECTED)
     const node = await startNode('b')
     const callers = samples().map((pieces, at) => {
       const caller = call(node.port)
@@ -245,6 +253,7 @@ describe('malformed input', () => {
       return caller.closed
     })
     await Promise.all(callers)
+    expect(warnings.messages).toContainEqual(KEEPS_REJECTING)
     await expectReachable(node, startNode)
   })
 

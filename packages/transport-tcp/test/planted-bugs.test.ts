@@ -9,6 +9,7 @@ import { networkTransportConformance } from '@coracle/raft-core/conformance'
 import { vacantAddress, vacantPath } from '@coracle/test-transport'
 import { certify } from '@coracle/tooling-test-support/certificates'
 import { existsSync } from 'node:fs'
+import { captureWarnings } from '@coracle/tooling-test-support/warnings'
 import { expect, test } from 'vitest'
 import { type TcpTransport, tcpTransport } from '../src/index.ts'
 
@@ -82,5 +83,7 @@ test.for<[bug: string, title: RegExp, error: RegExp, overrides: Overrides]>([
     handling(swapping),
   ],
 ])('the suite detects %s', async ([, title, error, overrides]) => {
+  // With too high a limit, the suite sends a message that the transport drops.
+  using _ = captureWarnings(/exceeds the limit of 1048576/)
   await expect(runSuite(title, overrides)).rejects.toThrow(error)
 })

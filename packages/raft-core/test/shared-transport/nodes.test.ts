@@ -290,11 +290,15 @@ test('invalid arguments are rejected', async () => {
 test('large commands of many groups stay within twice maxQueuedBytes', async () => {
   const { a } = createCluster({ maxQueuedBytes: 100_000 })
   const nodes = []
-  for (let group = 0; group < 20; group++) nodes.push(await a.start(`${group}`))
+  const codes = new Set<unknown>()
+  const onWarning = (_: string, code: unknown) => codes.add(code)
+  for (let group = 0; group < 20; group++) nodes.push(await a.start(`${group}`, { onWarning }))
   const outcomes = await Promise.all(
     nodes.map((node) => node.propose(new Uint8Array(30_000)).then(() => 'applied', String)),
   )
   expect(outcomes.filter((message) => !message.includes('maxQueuedBytes'))).toHaveLength(4)
+  // The other members never start.
+  expect([...codes]).toEqual(['BOOTSTRAP_BLOCKED'])
 })
 
 test("a node's warnings name its group", async () => {
