@@ -1,4 +1,5 @@
 import * as fc from 'fast-check'
+import { scaled } from '@coracle/tooling-vitest/long'
 import { describe, expect, test } from 'vitest'
 import { CodecError, decodeEntry, encodeEntry } from '../src/codec/index.ts'
 import {
@@ -166,7 +167,7 @@ describe.each(KINDS)('$name', (kind) => {
         }
         checkDecoding(kind, bytes)
       }),
-      { numRuns: 500 },
+      { numRuns: scaled(100, 500) },
     )
   })
 
@@ -175,7 +176,7 @@ describe.each(KINDS)('$name', (kind) => {
       fc.property(fc.uint8Array({ maxLength: 100 }), (noise) => {
         checkDecoding(kind, new Uint8Array([1, ...noise]))
       }),
-      { numRuns: 500 },
+      { numRuns: scaled(100, 500) },
     )
   })
 })

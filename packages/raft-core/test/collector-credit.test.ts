@@ -1,4 +1,5 @@
 import { spawnSync } from 'node:child_process'
+import { LONG } from '@coracle/tooling-vitest/long'
 import { expect, test } from 'vitest'
 import { freeBuffer } from '../src/platform/collector-credit.ts'
 
@@ -43,7 +44,7 @@ function creditAfter(steps: readonly string[]): number[] {
   return JSON.parse(stdout) as number[]
 }
 
-test('a credit is taken under load, used up by buffers, and released when idle', () => {
+test('a credit is taken under load, used up by buffers, and released when idle', LONG, () => {
   const steps = [
     'load(1, 64, 65_536)',
     'load(1, 64, 65_536)',
@@ -62,6 +63,6 @@ test.each([
   ['flags of its own', 'declineCredit(), load(9, 64, 65_536)', 0],
   ['no free descriptor', 'process.memoryUsage.rss = () => null.fails, load(9, 64, 65_536)', 0],
   ['a low memory limit', 'process.constrainedMemory = () => 2 ** 28, load(9, 64, 65_536)', 0],
-])('with %s, the credit is smaller', (_, step, mebibytes) => {
+])('with %s, the credit is smaller', LONG, (_, step, mebibytes) => {
   expect(creditAfter([step])).toEqual([canTransfer ? mebibytes : 0])
 })

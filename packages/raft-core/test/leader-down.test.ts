@@ -1,4 +1,5 @@
 import * as fc from 'fast-check'
+import { scaled } from '@coracle/tooling-vitest/long'
 import { describe, expect, test } from 'vitest'
 import type { NodeId } from '../src/types.ts'
 import { Cluster, from, ofType, to } from './support/cluster.ts'
@@ -103,7 +104,7 @@ describe('fast failover in a five-node cluster', () => {
         cluster.tick(2)
         expect(successors(cluster)).toHaveLength(1)
       }),
-      { numRuns: 40 },
+      { numRuns: scaled(10, 40) },
     )
   })
 })
@@ -198,7 +199,7 @@ describe('newly started nodes', () => {
         const leaders = THREE.filter((id) => cluster.at(id).raft.role === 'leader')
         expect(leaders).toHaveLength(1)
       }),
-      { numRuns: 40 },
+      { numRuns: scaled(10, 40) },
     )
   })
 

@@ -1,4 +1,5 @@
 import * as fc from 'fast-check'
+import { scaled } from '@coracle/tooling-vitest/long'
 import { describe, expect, test } from 'vitest'
 import { Log } from '../src/protocol/log.ts'
 import { type Entry, INITIAL_HARD_STATE, ORIGIN, type Position } from '../src/types.ts'
@@ -193,7 +194,7 @@ describe('Log', () => {
         }
         expectSameSlices(real, model)
       }),
-      { numRuns: 200 },
+      { numRuns: scaled(50, 200) },
     )
   })
 

@@ -1,4 +1,5 @@
 import * as fc from 'fast-check'
+import { scaled } from '@coracle/tooling-vitest/long'
 import { describe, expect, test } from 'vitest'
 import { isVoter, quorumValue, tally } from '../src/protocol/quorum.ts'
 import type { Membership, NodeId } from '../src/types.ts'
@@ -45,7 +46,7 @@ describe('quorumValue', () => {
         )
         expect(quorumValue(members(voters, outgoing), valueOf)).toBe(expected)
       }),
-      { numRuns: 2000 },
+      { numRuns: scaled(300, 2000) },
     )
   })
 
@@ -95,7 +96,7 @@ describe('tally', () => {
             : 'lost'
         expect(tally(members(voters, outgoing), (id) => ballot[id] ?? null)).toBe(expected)
       }),
-      { numRuns: 2000 },
+      { numRuns: scaled(300, 2000) },
     )
   })
 

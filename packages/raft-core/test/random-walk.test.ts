@@ -1,4 +1,5 @@
 import * as fc from 'fast-check'
+import { scaled } from '@coracle/tooling-vitest/long'
 import { expect, test } from 'vitest'
 import { Cluster, foundedCluster } from './support/cluster.ts'
 
@@ -124,7 +125,7 @@ test.each(['founded', 'new'])(
           recover(cluster)
         },
       ),
-      { numRuns: 30 },
+      { numRuns: scaled(10, 30) },
     )
   },
 )

@@ -1,4 +1,5 @@
 import * as fc from 'fast-check'
+import { LONG, scaled } from '@coracle/tooling-vitest/long'
 import { describe, expect, test } from 'vitest'
 import { TermRuns } from '../src/protocol/term-runs.ts'
 import type { Term } from '../src/types.ts'
@@ -75,7 +76,7 @@ describe('TermRuns', () => {
         for (const op of operations) run(runs, model, op)
         expectSame(runs, model)
       }),
-      { numRuns: 300 },
+      { numRuns: scaled(60, 300) },
     )
   })
 
@@ -98,7 +99,7 @@ describe('TermRuns', () => {
   })
 })
 
-test('lookups stay fast with many terms', () => {
+test('lookups stay fast with many terms', LONG, () => {
   const count = 200_000
   const runs = Array.from({ length: count }, (_, at) => ({ from: at + 1, term: 2 * at + 1 }))
   const terms = new TermRuns({ index: 0, term: 0 }, runs)

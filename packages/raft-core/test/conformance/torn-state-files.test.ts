@@ -16,7 +16,11 @@ function openInPlace({ files }: Disk): StateFiles {
     async write(name, chunks) {
       for await (const chunk of chunks) {
         await macrotask()
-        files.set(name, new Uint8Array([...(files.get(name) ?? []), ...chunk]))
+        const written = files.get(name) ?? new Uint8Array()
+        const file = new Uint8Array(written.length + chunk.length)
+        file.set(written)
+        file.set(chunk, written.length)
+        files.set(name, file)
       }
     },
     read,

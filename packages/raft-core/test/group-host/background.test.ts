@@ -16,18 +16,22 @@ describe('a replica', () => {
     expect(b.received).toEqual([])
   })
 
-  test('without a leader polls less and less often, but still learns of its deletion', async () => {
-    const { a, b, c, own } = await startMember()
-    b.report = running(own)
-    await pass(15_000)
-    const earlyPolls = c.received.splice(0).length
-    await pass(15_000)
-    expect(c.received.length).toBeLessThanOrEqual(earlyPolls / 2)
-    b.report = gone({ deleted: [own] })
-    await until(() => a.list().length === 0)
-  })
+  test(
+    'without a leader polls less and less often, but still learns of its deletion',
+    LONG,
+    async () => {
+      const { a, b, c, own } = await startMember()
+      b.report = running(own)
+      await pass(15_000)
+      const earlyPolls = c.received.splice(0).length
+      await pass(15_000)
+      expect(c.received.length).toBeLessThanOrEqual(earlyPolls / 2)
+      b.report = gone({ deleted: [own] })
+      await until(() => a.list().length === 0)
+    },
+  )
 
-  test('polls promptly again when it loses its next leader', async () => {
+  test('polls promptly again when it loses its next leader', LONG, async () => {
     const { hosts, b, c, own } = await startMember()
     await pass(25_000)
     // The scripted peer would respond that it does not run the group.
@@ -39,7 +43,7 @@ describe('a replica', () => {
     expect(c.received).not.toEqual([])
   })
 
-  test('polls less and less often again after a report has prompted a poll', async () => {
+  test('polls less and less often again after a report has prompted a poll', LONG, async () => {
     const { b, c } = await startScripted()
     b.report = running(unwritten())
     await b.tell(b.report)
@@ -50,18 +54,22 @@ describe('a replica', () => {
     expect(c.received.length).toBeLessThanOrEqual(earlyPolls / 2)
   })
 
-  test('polls often while a member is loading its removal, even after many earlier polls', async () => {
-    const { b, c } = await startScripted()
-    b.report = running(unwritten())
-    await b.tell(b.report)
-    const promptPoll = () => c.tell(gone()).then(() => pass(3_500))
-    for (let poll = 0; poll < 51; poll++) await promptPoll()
-    b.report = stopped(unwritten('b c', { replicas: ['a', 'b', 'c'] }))
-    b.received.length = 0
-    await promptPoll()
-    await pass(3_000)
-    expect(b.received.length).toBeGreaterThan(5)
-  })
+  test(
+    'polls often while a member is loading its removal, even after many earlier polls',
+    LONG,
+    async () => {
+      const { b, c } = await startScripted()
+      b.report = running(unwritten())
+      await b.tell(b.report)
+      const promptPoll = () => c.tell(gone()).then(() => pass(3_500))
+      for (let poll = 0; poll < 51; poll++) await promptPoll()
+      b.report = stopped(unwritten('b c', { replicas: ['a', 'b', 'c'] }))
+      b.received.length = 0
+      await promptPoll()
+      await pass(3_000)
+      expect(b.received.length).toBeGreaterThan(5)
+    },
+  )
 
   test('that was unloaded a few seconds ago is loaded by a heartbeat', async () => {
     const { a, b, own } = await startMember('abc', { unloadAfterMs: 1_000 })

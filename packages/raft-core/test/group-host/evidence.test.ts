@@ -1,5 +1,5 @@
 /** Tests the rules of the group host's design page: no call acts on silence or on a guessed identity. */
-import { scaled } from '@coracle/tooling-vitest/long'
+import { LONG, scaled } from '@coracle/tooling-vitest/long'
 import { describe, expect, test } from 'vitest'
 import { stream } from '../../src/conformance/applying.ts'
 import { collect } from '../../src/conformance/check.ts'
@@ -61,18 +61,22 @@ describe('silence', () => {
     expect(hosts.at('a').list()).toEqual(['room'])
   })
 
-  test('of the current members stops a deletion on a process with an outdated view', async () => {
-    const hosts = await withRoom('abcd')
-    await hosts.stop('a')
-    await hosts.at('c').move('room', { from: 'b', to: 'd' })
-    await pass(3_000)
-    hosts.network.partition('ab')
-    await hosts.start('a')
-    await expect(hosts.at('a').delete('room')).rejects.toMatchObject({ code: 'UNAVAILABLE' })
-    hosts.network.heal()
-    await pass(100_000)
-    expect(await hosts.read('a', 'room')).toEqual(['first'])
-  })
+  test(
+    'of the current members stops a deletion on a process with an outdated view',
+    LONG,
+    async () => {
+      const hosts = await withRoom('abcd')
+      await hosts.stop('a')
+      await hosts.at('c').move('room', { from: 'b', to: 'd' })
+      await pass(3_000)
+      hosts.network.partition('ab')
+      await hosts.start('a')
+      await expect(hosts.at('a').delete('room')).rejects.toMatchObject({ code: 'UNAVAILABLE' })
+      hosts.network.heal()
+      await pass(100_000)
+      expect(await hosts.read('a', 'room')).toEqual(['first'])
+    },
+  )
 
   test('of the current members stops a deletion whose view has only retired voters', async () => {
     const hosts = await withRoom('abcde')
@@ -85,7 +89,7 @@ describe('silence', () => {
     await expect(hosts.at('a').delete('room')).rejects.toThrow('d and e did not respond')
   })
 
-  test('stops a repeated deletion only if it began after the first one', async () => {
+  test('stops a repeated deletion only if it began after the first one', LONG, async () => {
     const hosts = await withRoom()
     await hosts.stop('c')
     const deletions = Array.from('aab', (id) => hosts.at(id).delete('room'))
@@ -108,7 +112,7 @@ describe('silence', () => {
     expect(hosts.storing('room')).toBe('abc')
   })
 
-  test('of the voters does not free a name that an empty replica reports', async () => {
+  test('of the voters does not free a name that an empty replica reports', LONG, async () => {
     const hosts = await withRoom('abcde')
     const isCut = (from: string, to: string) => 'de'.includes(from) !== 'de'.includes(to)
     hosts.network.loses = ({ from, to }) => hosts.storing('room').includes('d') && isCut(from, to)
@@ -382,7 +386,7 @@ describe('move', () => {
     },
   )
 
-  test('with from and to is cancelled at any step by the original members', async () => {
+  test('with from and to is cancelled at any step by the original members', LONG, async () => {
     const hosts = await Hosts.start('abcd')
     const names = Array.from({ length: scaled(6, 30) }, (_, at) => `room-${at}`)
     for (const name of names) {
@@ -524,7 +528,7 @@ describe('allowRollback', () => {
     expect(await hosts.read('b', 'room')).toEqual(['first'])
   })
 
-  test('keeps the other copies until the chosen one has started', async () => {
+  test('keeps the other copies until the chosen one has started', LONG, async () => {
     const hosts = await withRoom()
     await hosts.stop('abc')
     await hosts.start('a', { allowRollback: true, ...FAILING })
@@ -563,7 +567,7 @@ describe('allowRollback', () => {
     expect(await hosts.voters('c', 'room')).toBe('a,b,c')
   })
 
-  test('replaces a learner that its copy has forgotten', async () => {
+  test('replaces a learner that its copy has forgotten', LONG, async () => {
     const hosts = await withRoom('abcd')
     const copy = hosts.directory('d').copy()
     const leader = (await hosts.at('a').describe('room'))!.leader!

@@ -70,7 +70,7 @@ test('an idle group cancels a stalled backup of a replaced snapshot', LONG, asyn
   await expect(bytesOf(rest)).rejects.toThrow('was not read')
 })
 
-test('host.backup cancels a stalled reader of a replaced snapshot', async () => {
+test('host.backup cancels a stalled reader of a replaced snapshot', LONG, async () => {
   const { host, node } = await startUnloadingRoom()
   const rest = await begin(host.backup('room'))
   await node.propose(text('second'))

@@ -281,24 +281,28 @@ describe('a rebuild', () => {
     },
   )
 
-  test('backs off while the recovered group that replaces an old copy has no quorum', async () => {
-    const { hosts, loads, launch } = await startGroups(['room'])
-    await hosts.stop('bc')
-    hosts.keepPeers('a')
-    await hosts.at('a').recover('room')
-    await launch('b')
-    hosts.keepPeers('ab')
-    await hosts.at('a').move('room', { to: 'b' })
-    await hosts.stop('ab')
-    await launch('a')
-    await launch('c', { allowRollback: 'first' })
-    await pass(20_000)
-    const { count } = loads
-    await pass(20_000)
-    // The members differ, so each of the old copy's increasingly rare polls still loads the group.
-    expect(loads.count - count).toBeLessThan(3)
-    expect(hosts.at('a').status().leaderless).toEqual(['room'])
-  })
+  test(
+    'backs off while the recovered group that replaces an old copy has no quorum',
+    LONG,
+    async () => {
+      const { hosts, loads, launch } = await startGroups(['room'])
+      await hosts.stop('bc')
+      hosts.keepPeers('a')
+      await hosts.at('a').recover('room')
+      await launch('b')
+      hosts.keepPeers('ab')
+      await hosts.at('a').move('room', { to: 'b' })
+      await hosts.stop('ab')
+      await launch('a')
+      await launch('c', { allowRollback: 'first' })
+      await pass(20_000)
+      const { count } = loads
+      await pass(20_000)
+      // The members differ, so each of the old copy's increasingly rare polls still loads the group.
+      expect(loads.count - count).toBeLessThan(3)
+      expect(hosts.at('a').status().leaderless).toEqual(['room'])
+    },
+  )
 
   test('does not add a member again that the application has removed', async () => {
     const { hosts, launch } = await startGroups(['room'], {})
@@ -326,7 +330,7 @@ describe('a rebuild', () => {
 })
 
 describe('a label in allowRollback', () => {
-  test('acts once per directory, and the restore ends by itself', async () => {
+  test('acts once per directory, and the restore ends by itself', LONG, async () => {
     const { hosts, launch, isReady } = await startGroups(['room'], {})
     const restart = async (allowRollback: string): Promise<string> => {
       await hosts.stop('c')

@@ -1,3 +1,4 @@
+import { LONG } from '@coracle/tooling-vitest/long'
 import { describe, expect, test } from 'vitest'
 import { pass, until } from '../shared-transport/network.ts'
 import { text } from '../support/messages.ts'
@@ -78,7 +79,7 @@ describe('a host', () => {
     expect(outcome).toMatchObject({ reason: { code: 'STOPPED' } })
   })
 
-  test('closes all of many groups before it resolves', async () => {
+  test('closes all of many groups before it resolves', LONG, async () => {
     let closed = 0
     const hosts = await Hosts.start('a', {
       async start(options, name) {

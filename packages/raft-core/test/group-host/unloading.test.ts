@@ -88,7 +88,7 @@ test(
   },
 )
 
-test('the status shows no healthy moment before a process has caught up', async () => {
+test('the status shows no healthy moment before a process has caught up', LONG, async () => {
   const { hosts, launch } = await startUnloaded()
   await hosts.stop('c')
   await hosts.at('a').create('new', ABC, FIXED)
@@ -182,7 +182,7 @@ test('the polls of a member without a quorum do not keep loading the others', LO
   expect(starts).toEqual([])
 })
 
-test('an old copy rejoins a group that is unloaded between its polls', async () => {
+test('an old copy rejoins a group that is unloaded between its polls', LONG, async () => {
   const { hosts, launch } = await startUnloaded()
   await hosts.stop('c')
   hosts.network.partition('c')
@@ -304,7 +304,7 @@ describe.each(PEERS.slice(0, scaled(1, Infinity)))(
   },
 )
 
-test('hosts compare their unloaded groups again every minute', async () => {
+test('hosts compare their unloaded groups again every minute', LONG, async () => {
   const { hosts } = await startUnloaded()
   hosts.network.sent.length = 0
   await pass(60_000)

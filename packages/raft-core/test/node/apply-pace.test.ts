@@ -1,4 +1,5 @@
 /** Admission control with state machines whose calls take time. The request timeout is 7 s. */
+import { LONG, scaled } from '@coracle/tooling-vitest/long'
 import { describe, expect, test } from 'vitest'
 import type { Command } from '../../src/contracts/state-machine.ts'
 import type { StartNodeOptions } from '../../src/node/node.ts'
@@ -184,7 +185,7 @@ describe('a follower that applies half as fast as the writes arrive', () => {
     return world
   }
 
-  test.each(['a', 'b'])('warns once if the writes arrive at %s', async (id) => {
+  test.each(scaled(['a'], ['a', 'b']))('warns once if the writes arrive at %s', async (id) => {
     await using world = await start()
     const { warnings } = world.at('b')
     await world.run(50, { [id]: 4 })
@@ -193,7 +194,7 @@ describe('a follower that applies half as fast as the writes arrive', () => {
     expect(warnings).toEqual([expect.stringContaining('has held back commands for a minute')])
   })
 
-  test('does not add up two backlogs', async () => {
+  test('does not add up two backlogs', LONG, async () => {
     await using world = await start()
     for (let round = 0; round < 2; round++) {
       world.costs['b'] = (commands) => 50 * commands
@@ -204,7 +205,7 @@ describe('a follower that applies half as fast as the writes arrive', () => {
     expect(world.at('b').warnings).toEqual([])
   })
 
-  test('warns once if each call takes most of a minute', async () => {
+  test('warns once if each call takes most of a minute', LONG, async () => {
     await using world = await start()
     await world.run(15, { a: 4 })
     world.costs['b'] = () => 40_000

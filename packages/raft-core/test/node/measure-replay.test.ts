@@ -1,3 +1,4 @@
+import { scaled } from '@coracle/tooling-vitest/long'
 import { expect, test } from 'vitest'
 import type { Storage } from '../../src/contracts/storage.ts'
 import { measureReplay } from '../../src/node/startup/measure-replay.ts'
@@ -53,5 +54,5 @@ test.each<[string, (index: number) => number]>([
 })
 
 test('an empty entry counts as one byte', async () => {
-  expect((await measure(1_000_000, () => 0, 10)).exemptIndex).toBe(20)
+  expect((await measure(scaled(10_000, 1_000_000), () => 0, 10)).exemptIndex).toBe(20)
 })

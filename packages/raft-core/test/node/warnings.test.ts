@@ -1,3 +1,4 @@
+import { LONG } from '@coracle/tooling-vitest/long'
 import { expect, test } from 'vitest'
 import type { StateMachine } from '../../src/index.ts'
 import { text, voters } from '../support/messages.ts'
@@ -156,7 +157,7 @@ test('a long time without a leader is reported once', async () => {
   expect(world.at('c').warnings).toEqual(once(/no leader for 5 minutes/))
 })
 
-test('snapshot transfers that keep failing are reported once', async () => {
+test('snapshot transfers that keep failing are reported once', LONG, async () => {
   await using world = await World.of(['a', 'b', 'c'], { keepEntries: 0, electionTicks: 3 })
   world.isolate('c')
   await takeSnapshot(world)

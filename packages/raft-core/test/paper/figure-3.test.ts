@@ -42,7 +42,7 @@ describe('Figure 3: properties that hold at all times', () => {
           expect(leaders.length).toBeLessThanOrEqual(1)
         },
       ),
-      { numRuns: 60 },
+      { numRuns: scaled(20, 60) },
     )
   })
 
@@ -102,7 +102,7 @@ describe('Figure 3: properties that hold at all times', () => {
           if (reached.includes(next)) expect(cluster.at(next).state).toEqual(['x'])
         },
       ),
-      { numRuns: 60 },
+      { numRuns: scaled(20, 60) },
     )
   })
 
