@@ -1,5 +1,6 @@
 /** Tombstones, leases and keys that a command does not touch must not add to its work. */
 import * as fc from 'fast-check'
+import { LONG, scaled } from '@coracle/tooling-vitest/long'
 import { afterEach, describe, expect, test, vi } from 'vitest'
 import { LeaseMap } from '../src/engine/index/lease-map.ts'
 import { Page } from '../src/engine/index/page.ts'
@@ -153,7 +154,7 @@ describe('a compaction', () => {
     expect(hasOld()).toBe(false)
   })
 
-  test('hashes only the segments that have changed, unlike a requested hash', async () => {
+  test('hashes only the segments that have changed, unlike a requested hash', LONG, async () => {
     const machine = kvStateMachine({ segmentBytes: 1_000 })
     fill(machine, 'kept', KEYS)
     const cooperative = machine.cooperative(loop)
@@ -191,6 +192,6 @@ describe('a compaction', () => {
     const write = fc.nat(40).map((at) => inTxn({ success: [op.put(`k${at}`, 'v')] }))
     const commands = fc.array(fc.oneof(write, write, anyCommand), { maxLength: 20, size: 'max' })
     const rounds = fc.array(fc.tuple(commands, fc.nat(3), fc.boolean()), { maxLength: 10 })
-    await fc.assert(fc.asyncProperty(rounds, run), { numRuns: 60, seed: 1 })
+    await fc.assert(fc.asyncProperty(rounds, run), { numRuns: scaled(15, 60), seed: 1 })
   })
 })

@@ -3,7 +3,7 @@ import {
   durableStateMachineConformance,
   stateMachineConformance,
 } from '@coracle/raft-core/conformance'
-import { scaled } from '@coracle/tooling-vitest/long'
+import { LONG, scaled } from '@coracle/tooling-vitest/long'
 import { describe, test } from 'vitest'
 import {
   attributeCommand,
@@ -102,7 +102,8 @@ describe.each(scaled([UNCACHED], [{}, UNCACHED]))(
   'durable state machine conformance with options %o',
   (options) => {
     durableStateMachineConformance<MemoryStateDisk, KvResult>({
-      test,
+      // The quick tests run the three nodes only with the in-memory state machine.
+      test: (title, run) => test(title, title.startsWith('three Raft nodes') ? LONG : {}, run),
       createDisk: () => memoryStateDisk(),
       open: (disk) => durableKvStateMachine(disk.open(), options),
       crash: (disk) => disk.crash(),

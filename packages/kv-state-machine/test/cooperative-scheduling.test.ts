@@ -1,4 +1,5 @@
 import * as fc from 'fast-check'
+import { scaled } from '@coracle/tooling-vitest/long'
 import { describe, expect, test, vi } from 'vitest'
 import {
   encodeCommand,
@@ -114,7 +115,7 @@ describe('cooperative scheduling', () => {
       expect(loop.machine.range(ALL)).toEqual(model.range(ALL))
     }
     await fc.assert(fc.asyncProperty(fc.array(step, { maxLength: 25, size: 'max' }), run), {
-      numRuns: 150,
+      numRuns: scaled(50, 150),
     })
   })
 

@@ -13,7 +13,10 @@ test('a descending read returns the same keys as an ascending read, in reverse o
   const machine = kvStateMachine()
   const place = fc.nat(KEYS)
   for (let at = 0; at < KEYS; at++) applyPut(machine, keyAt((at * 7) % KEYS), `${at}`)
-  for (const [at, length] of fc.sample(fc.tuple(place, fc.nat(200)), { seed: 1, numRuns: 30 })) {
+  for (const [at, length] of fc.sample(fc.tuple(place, fc.nat(200)), {
+    seed: 1,
+    numRuns: scaled(10, 30),
+  })) {
     applyDelete(machine, keyAt(at), keyAt(at + length))
     applyPut(machine, keyAt(at + (length >> 1)), 'again')
   }

@@ -1,5 +1,6 @@
 import { sleep } from '@coracle/raft-core/internal'
 import { virtualWorld } from '@coracle/test-clock'
+import { LONG, scaled } from '@coracle/tooling-vitest/long'
 import { describe, expect, test } from 'vitest'
 import { encodeCommand, type RunningKvStore } from '../src/index.ts'
 import { startCluster } from './kv-cluster.ts'
@@ -15,7 +16,7 @@ async function leaseOf(kv: RunningKvStore, key: string, ttl: number): Promise<bi
   return (await kv.get(key))!.lease
 }
 
-test.each([1, 2, 39, 40, 41, 81])(
+test.each(scaled([1, 2, 41], [1, 2, 39, 40, 41, 81]))(
   'a key with a ttl of %i s expires after that time, and at most a tenth or a second later',
   async (ttl) => {
     const { kv } = await startCluster()
@@ -85,7 +86,7 @@ describe('shared leases', () => {
     await expect(kv.put('a', '', { ttl: 5 })).resolves.toEqual({ revision: 2 })
   })
 
-  test('bursts of writes to one key reuse their leases', async () => {
+  test('bursts of writes to one key reuse their leases', LONG, async () => {
     const { kv, stateMachine } = await startCluster()
     for (let round = 0; round < 4; round++) await times(1_500, () => kv.add('n', 1, { ttl: 3_600 }))
     expect(stateMachine.leases()).toHaveLength(2)
@@ -157,7 +158,7 @@ describe('shared leases', () => {
   )
 })
 
-test.each([100, 10_000])(
+test.each(scaled([100], [100, 10_000]))(
   'mass expiry rejects no write with a maxPendingProposals of %i',
   async (maxPendingProposals) => {
     const { kv, stateMachine } = (await startCluster({ maxPendingProposals })).leader

@@ -80,7 +80,7 @@ test('overlapping ranges that share their bounds are found until they are remove
         }
       }
     }),
-    { numRuns: 30, seed: 1 },
+    { numRuns: scaled(10, 30), seed: 1 },
   )
 })
 

@@ -1,5 +1,6 @@
 /** The calls that `startKvStore` shares with `@coracle/etcd-client`. */
 import { virtualWorld } from '@coracle/test-clock'
+import { scaled } from '@coracle/tooling-vitest/long'
 import { describe, expect, test, vi } from 'vitest'
 import { completeRange } from '../src/commands/arguments.ts'
 import {
@@ -37,7 +38,7 @@ test.each([
     expect(show(((await watch.next()).value as KvEvent).previous)).toBe(show(previous))
   const codeOf = (error: { code: string }) => ({ type: 'failure', code: error.code })
 
-  for (let step = 0; step < 60; step++) {
+  for (let step = 0; step < scaled(20, 60); step++) {
     const keys = { from: `${pick(5)}`, to: `${5 + pick(5)}` }
     const interval = { key: bytes(keys.from), rangeEnd: bytes(keys.to) }
     for (let count = 0; count < 3; count++) {

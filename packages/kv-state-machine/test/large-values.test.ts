@@ -1,3 +1,4 @@
+import { LONG } from '@coracle/tooling-vitest/long'
 import { expect, test } from 'vitest'
 import { kvStateMachine } from '../src/index.ts'
 import { startCluster } from './kv-cluster.ts'
@@ -5,6 +6,7 @@ import { applyPut, read } from './requests.ts'
 
 test.each([20_000, 65_536, 100_000, 140_000, 300_000])(
   'values of %i bytes take little more memory than their size',
+  LONG,
   (bytes) => {
     const machine = kvStateMachine()
     for (let at = 0; at < 100; at++)

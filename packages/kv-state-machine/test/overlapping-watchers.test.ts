@@ -1,6 +1,7 @@
 /** Watchers of different but overlapping ranges share their events, and are served in steps. */
 import { until } from '@coracle/test-clock'
 import * as fc from 'fast-check'
+import { LONG, scaled } from '@coracle/tooling-vitest/long'
 import { describe, expect, test, vi } from 'vitest'
 import {
   encodeCommand,
@@ -116,21 +117,25 @@ test('each range receives its own changes in order, live and from history', () =
     expect(live.map(({ events }) => events)).toEqual(expected)
     expect(replayed.map(({ events }) => events)).toEqual(expected)
   })
-  fc.assert(property, { numRuns: 200 })
+  fc.assert(property, { numRuns: scaled(40, 200) })
 })
 
 describe('a large delete for nested ranges', () => {
-  test.each(['live', 'from history'])('shares arrays and takes many turns (%s)', async (how) => {
-    const member = new Member()
-    applyTxn(member.machine, { success: puts(10_000) })
-    const live = how === 'live' ? member.watchNested(200) : null
-    await member.apply({ type: 'delete-range', request: del('k', 'l') })
-    const all = live ?? member.watchNested(200, { startRevision: 3 })
-    member.settle()
-    expect(countEntries(all.flatMap(({ batches }) => batches))).toBeLessThan(300_000)
-    expect(all.map(lengths)).toEqual(times(200, (at) => [10_000 - at]))
-    expect(member.peak).toBeLessThan(100)
-  })
+  test.each(['live', 'from history'])(
+    'shares arrays and takes many turns (%s)',
+    LONG,
+    async (how) => {
+      const member = new Member()
+      applyTxn(member.machine, { success: puts(10_000) })
+      const live = how === 'live' ? member.watchNested(200) : null
+      await member.apply({ type: 'delete-range', request: del('k', 'l') })
+      const all = live ?? member.watchNested(200, { startRevision: 3 })
+      member.settle()
+      expect(countEntries(all.flatMap(({ batches }) => batches))).toBeLessThan(300_000)
+      expect(all.map(lengths)).toEqual(times(200, (at) => [10_000 - at]))
+      expect(member.peak).toBeLessThan(100)
+    },
+  )
 })
 
 describe('a revision that is delivered over several turns', () => {
@@ -196,22 +201,26 @@ test.each([
   expect(new Set(events.flat()).size).toBeLessThan(25_000)
 })
 
-test('watches that are not read stop getting their own copies, until they are closed', async () => {
-  const { kv, stateMachine } = await startCluster()
-  const watches = times(300, (at) => kv.watchBatches({ from: `j${at}`, to: 'l' }))
-  for (const each of watches) await each.next()
-  using copies = vi.spyOn(pair, 'toPair')
-  for (let at = 0; at < 50; at++) await kv.put('k', new Uint8Array(4_000))
-  // Each watch has buffered 200 kB, which is 60 MB if they share nothing.
-  expect(copies.mock.calls.length * 4_000).toBeLessThan(20e6)
-  for (const each of watches) await each.return!()
-  const next = kv.watch('k').next()
-  await until('the watch has started', () => stateMachine.watchCounts().watchers === 1)
-  copies.mockClear()
-  await kv.put('k', 'v')
-  await next
-  expect(copies).toHaveBeenCalledOnce()
-})
+test(
+  'watches that are not read stop getting their own copies, until they are closed',
+  LONG,
+  async () => {
+    const { kv, stateMachine } = await startCluster()
+    const watches = times(300, (at) => kv.watchBatches({ from: `j${at}`, to: 'l' }))
+    for (const each of watches) await each.next()
+    using copies = vi.spyOn(pair, 'toPair')
+    for (let at = 0; at < 50; at++) await kv.put('k', new Uint8Array(4_000))
+    // Each watch has buffered 200 kB, which is 60 MB if they share nothing.
+    expect(copies.mock.calls.length * 4_000).toBeLessThan(20e6)
+    for (const each of watches) await each.return!()
+    const next = kv.watch('k').next()
+    await until('the watch has started', () => stateMachine.watchCounts().watchers === 1)
+    copies.mockClear()
+    await kv.put('k', 'v')
+    await next
+    expect(copies).toHaveBeenCalledOnce()
+  },
+)
 
 test('a command waits for the deliveries of the previous one, so watchers cannot fall further behind', async () => {
   const member = new Member()

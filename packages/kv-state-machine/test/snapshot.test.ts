@@ -128,7 +128,7 @@ describe('failed restore', () => {
           await expectRejected(damaged)
         },
       ),
-      { numRuns: 300 },
+      { numRuns: scaled(100, 300) },
     )
   })
 

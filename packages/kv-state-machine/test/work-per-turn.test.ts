@@ -149,7 +149,7 @@ describe('many reads', () => {
   })
 })
 
-test('renewed leases end over several iterations, before the store has closed', async () => {
+test('renewed leases end over several iterations, before the store has closed', LONG, async () => {
   const { kv } = await startCluster()
   const ended = new Work()
   for (const lease of await Promise.all(times(3_000, () => kv.lease(3_600))))
@@ -174,7 +174,7 @@ describe('a mirror', () => {
     expect(failures).toEqual(times(97, () => 'UNAVAILABLE'))
   })
 
-  test('rejects its callers with STOPPED while its store ends many leases', async () => {
+  test('rejects its callers with STOPPED while its store ends many leases', LONG, async () => {
     const { kv } = await startCluster()
     await Promise.all(times(3_000, () => kv.lease(3_600)))
     const waiting = (await kv.mirror('key')).reached(2).catch((error: unknown) => error)
