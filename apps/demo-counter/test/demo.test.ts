@@ -1,8 +1,9 @@
 import { stateMachineConformance } from '@coracle/raft-core/conformance'
+import { LONG } from '@coracle/tooling-vitest/long'
 import { describe, expect, test, vi } from 'vitest'
 import { type Counter, counter } from '../src/counter.ts'
 
-test('the program exits, and all three counters agree', async () => {
+test('the program exits, and all three counters agree', LONG, async () => {
   const lines: string[] = []
   const log = vi.spyOn(console, 'log').mockImplementation((line: string) => lines.push(line))
   await import('../src/main.ts')

@@ -89,7 +89,7 @@ test(
   },
 )
 
-test('a deletion affects all processes, and is permanent', async () => {
+test('a deletion affects all processes, and is permanent', LONG, async () => {
   const { start, stop, post, expectBody, expectStatus } = await startCluster(3)
   await post(0, '/rooms/a', 'one')
   await stop(2)
@@ -103,6 +103,7 @@ test('a deletion affects all processes, and is permanent', async () => {
 
 test.each(scaled([true], [true, false]))(
   'a drained process forwards requests, and can be refilled (initial catalog: %s)',
+  LONG,
   async (hasCatalog) => {
     const cluster = await startCluster(1, { hasCatalog })
     const { peers, start, stop, send, post, expectBody, expectStatus } = cluster

@@ -37,7 +37,7 @@ test('Clients.finish() waits until a removed member has been replaced', LONG, as
   expect((await world.run(run(), { seed: 2, plan: world.plan })).violation).toBeNull()
 })
 
-test('the replica simulation is deterministic for a given seed', async () => {
+test('the replica simulation is deterministic for a given seed', LONG, async () => {
   const run = () => simulateReplicas({ seed: 2, traceLines: 100 })
   expect(await run()).toEqual(await run())
 })

@@ -198,7 +198,7 @@ test('detects a missing change file even if no revisions are missing', LONG, asy
   expect((await describeState({ from, revision })).revision).toBe(revision)
 })
 
-test('falls back to an older full backup if the newest is corrupt', async () => {
+test('falls back to an older full backup if the newest is corrupt', LONG, async () => {
   const { client, to: from, agent } = await newBackedUp({ fullIntervalMs: 1, keepMs: Infinity })
   const revision = await saved(client)
   await until('a full backup', async () => (await fetchStatus(client))!.fullRevision >= revision)
@@ -258,6 +258,7 @@ test('restores user and lease changes when change files overlap', LONG, async ()
 
 test.for(['after', 'before'])(
   "restores to a time if the late file of a paused agent sorts %s the new agent's file",
+  LONG,
   async (order) => {
     const setTime = useFakeDate()
     const { client, to: from, agent } = await newBackedUp()
@@ -324,7 +325,7 @@ test("reports unrelated files and other clusters' backups in the archive", LONG,
   expect(await describeState({ from: own.from, timeline })).toMatchObject({ timeline })
 })
 
-test('an encrypted archive is unreadable without the correct key', async () => {
+test('an encrypted archive is unreadable without the correct key', LONG, async () => {
   const keys = await newDirectory()
   const [keyFile, otherKey] = [join(keys, 'a'), join(keys, 'b')]
   await Promise.all([writeFile(keyFile, 'ab'.repeat(32)), writeFile(otherKey, 'cd'.repeat(32))])

@@ -1,4 +1,5 @@
 import { Readable } from 'node:stream'
+import { LONG } from '@coracle/tooling-vitest/long'
 import { expect, test } from 'vitest'
 import { directoryStore } from '../src/store/directory.ts'
 import { sortNames } from '../src/store/sort-names.ts'
@@ -34,7 +35,7 @@ test.each([0, 249, 250, 251, 1_000])(
   },
 )
 
-test('fetches S3 listing pages lazily using continuation tokens', async () => {
+test('fetches S3 listing pages lazily using continuation tokens', LONG, async () => {
   const queries: unknown[] = []
   const AWS_ENDPOINT_URL = await startMock(({ url = '' }, response) => {
     const query = new URLSearchParams(url.split('?')[1])

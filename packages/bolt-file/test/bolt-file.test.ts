@@ -48,7 +48,7 @@ describe('written files', () => {
         )
       }),
       // Skip shrinking, which would take minutes for inputs this large.
-      { endOnFailure: true },
+      { endOnFailure: true, numRuns: scaled(20, 100) },
     )
   })
 
@@ -128,25 +128,29 @@ test('reads a bbolt-generated file with free pages, overflow pages and inline bu
 })
 
 describe('corruption handling', () => {
-  test('random corruption never causes a hang or an error other than BoltFileError', async () => {
-    const damage = fc.array(fc.tuple(fc.nat(), fc.nat(255)), { minLength: 1, maxLength: 4 })
-    await fc.assert(
-      fc.asyncProperty(buckets, pageSize, damage, async (list, size, changes) => {
-        const file = writeAll(list, size)
-        for (const [at, byte] of changes) {
-          // Corrupt the start of a page, which holds the header and element table.
-          const page = (at % (file.length / size)) * size
-          file[page + ((at >> 8) % 80)] = byte
-        }
-        const failure = await readAll(file).then(
-          () => null,
-          (error: unknown) => error,
-        )
-        if (failure !== null) expect(failure).toBeInstanceOf(BoltFileError)
-      }),
-      { numRuns: scaled(60, 300) },
-    )
-  })
+  test(
+    'random corruption never causes a hang or an error other than BoltFileError',
+    LONG,
+    async () => {
+      const damage = fc.array(fc.tuple(fc.nat(), fc.nat(255)), { minLength: 1, maxLength: 4 })
+      await fc.assert(
+        fc.asyncProperty(buckets, pageSize, damage, async (list, size, changes) => {
+          const file = writeAll(list, size)
+          for (const [at, byte] of changes) {
+            // Corrupt the start of a page, which holds the header and element table.
+            const page = (at % (file.length / size)) * size
+            file[page + ((at >> 8) % 80)] = byte
+          }
+          const failure = await readAll(file).then(
+            () => null,
+            (error: unknown) => error,
+          )
+          if (failure !== null) expect(failure).toBeInstanceOf(BoltFileError)
+        }),
+        { numRuns: scaled(60, 300) },
+      )
+    },
+  )
 
   const key = Uint8Array.of(1)
   const intact = writeAll([{ name: key, entries: [[key, key]] }], 4_096)

@@ -1,5 +1,6 @@
 import { eventually, virtualTime } from '@coracle/test-clock'
 import { memoryNetwork } from '@coracle/transport-memory'
+import { scaled } from '@coracle/tooling-vitest/long'
 import { expect, test } from 'vitest'
 import { type ClusterOptions, inProcessNetwork } from '../src/index.ts'
 import { resolveSettings } from '../src/options.ts'
@@ -16,7 +17,7 @@ function createMachines(addresses: string): [Machine, ...Machine[]] {
   ]
 }
 
-test.each(['a', 'ab', 'abcde'])(
+test.each(scaled(['a', 'ab'], ['a', 'ab', 'abcde']))(
   'the empty initial members %s wait for the bootstrap step, and then all vote',
   async (addresses) => {
     const [first, ...others] = createMachines(addresses)

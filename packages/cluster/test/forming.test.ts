@@ -1,5 +1,6 @@
 import { memoryDisk } from '@coracle/storage-memory'
 import { eventually } from '@coracle/test-clock'
+import { LONG } from '@coracle/tooling-vitest/long'
 import { expect, test } from 'vitest'
 import { type ClusterOptions, type Member, recoverMember } from '../src/index.ts'
 import { COMMAND, start, waitsFor, virtualNetwork } from './support.ts'
@@ -46,38 +47,51 @@ test('an initial member that lost its disk rejoins as a voter with a new ID', as
   expect(votersOf(successor)).toEqual(idsOf(successor, b, c))
 })
 
-test('initial members that lost their disks wait until the surviving member is recovered', async () => {
-  const { shared, a, b, c, storageOfC } = await threeFounders()
-  const { result } = await eventually(() => c.node.propose(COMMAND))
-  await Promise.all([a.close(), b.close(), c.close()])
-  const emptied = Promise.all(['a', 'b'].map((address) => start({ ...shared, address })))
-  const stop = new AbortController()
-  await waitsFor(/a majority of 3 voters: .*a has lost its data.* ends in term \d+ at index \d+/, {
-    ...shared,
-    address: 'c',
-    storage: storageOfC(),
-    signal: stop.signal,
-  })
-  stop.abort()
+test(
+  'initial members that lost their disks wait until the surviving member is recovered',
+  LONG,
+  async () => {
+    const { shared, a, b, c, storageOfC } = await threeFounders()
+    const { result } = await eventually(() => c.node.propose(COMMAND))
+    await Promise.all([a.close(), b.close(), c.close()])
+    const emptied = Promise.all(['a', 'b'].map((address) => start({ ...shared, address })))
+    const stop = new AbortController()
+    await waitsFor(
+      /a majority of 3 voters: .*a has lost its data.* ends in term \d+ at index \d+/,
+      {
+        ...shared,
+        address: 'c',
+        storage: storageOfC(),
+        signal: stop.signal,
+      },
+    )
+    stop.abort()
 
-  await recoverMember({ storage: storageOfC() })
-  const survivor = await eventually(() => start({ ...shared, address: 'c', storage: storageOfC() }))
-  const others = await emptied
-  await eventually(() => expect(votersOf(survivor)).toEqual(idsOf(survivor, ...others)))
-  expect((await eventually(() => survivor.node.propose(COMMAND))).result).toBeGreaterThan(result)
-})
+    await recoverMember({ storage: storageOfC() })
+    const survivor = await eventually(() =>
+      start({ ...shared, address: 'c', storage: storageOfC() }),
+    )
+    const others = await emptied
+    await eventually(() => expect(votersOf(survivor)).toEqual(idsOf(survivor, ...others)))
+    expect((await eventually(() => survivor.node.propose(COMMAND))).result).toBeGreaterThan(result)
+  },
+)
 
-test('a failed voter is replaced by a learner and can later rejoin at a new address', async () => {
-  const { shared, a, b, c, storageOfC } = await threeFounders({
-    replaceAfterMs: 2_000,
-    handOver: false,
-  })
-  const d = await start({ ...shared, address: 'd' })
-  await c.close()
-  await eventually(() => expect(votersOf(a)).toEqual(idsOf(a, b, d)))
-  const { node } = await start({ ...shared, address: 'e', storage: storageOfC() })
-  expect(node.status().membership.peers).toContainEqual({ id: c.node.id, address: 'e' })
-})
+test(
+  'a failed voter is replaced by a learner and can later rejoin at a new address',
+  LONG,
+  async () => {
+    const { shared, a, b, c, storageOfC } = await threeFounders({
+      replaceAfterMs: 2_000,
+      handOver: false,
+    })
+    const d = await start({ ...shared, address: 'd' })
+    await c.close()
+    await eventually(() => expect(votersOf(a)).toEqual(idsOf(a, b, d)))
+    const { node } = await start({ ...shared, address: 'e', storage: storageOfC() })
+    expect(node.status().membership.peers).toContainEqual({ id: c.node.id, address: 'e' })
+  },
+)
 
 test('a removed member cannot rejoin, and the last member cannot leave', async () => {
   const { shared, a, b, c, storageOfC } = await threeFounders()

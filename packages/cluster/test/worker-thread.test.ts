@@ -2,6 +2,7 @@ import { resolveOptions, systemEnvironment } from '@coracle/raft-core'
 import { memoryStorage } from '@coracle/storage-memory'
 import { virtualTime } from '@coracle/test-clock'
 import { tcpTransport } from '@coracle/transport-tcp'
+import { LONG } from '@coracle/tooling-vitest/long'
 import { expect, onTestFinished, test, vi } from 'vitest'
 import type { MemberContext } from '../src/member/context.ts'
 import { Lifetime } from '../src/member/lifetime.ts'
@@ -28,31 +29,35 @@ test.each([
   await expect(starting).rejects.toThrow(`${name} cannot be passed to a worker thread`)
 })
 
-test('a leader steps down when its main thread is blocked for 60 s, but not for 2 s', async () => {
-  const { machines } = await startFleet()
-  const { node } = (await findLeader(machines.slice(0, 3))).member
-  await node.reconfigure({ leaderPriority: 9 })
-  const settings = resolveSettings({
-    location: 'unused',
-    address: 'a',
-    environment: virtualTime(),
-    log() {},
-  })
-  const lifetime = new Lifetime(settings.environment)
-  onTestFinished(() => lifetime.end(null))
-  const { term } = node.status()
-  let block = lifetime.sleep(2_000)
-  const watchdog = new Watchdog(node, { settings, lifetime } as MemberContext, () => block)
-  await lifetime.sleep(10_000)
-  expect(node.status()).toMatchObject({ role: 'leader', term })
-  block = lifetime.sleep(60_000)
-  for (const ms of [4_000, 50_000]) {
-    await lifetime.sleep(ms)
-    expect(node.status()).toMatchObject({ role: 'follower', term: term + 1 })
-  }
-  await lifetime.sleep(30_000)
-  expect([node.status().role, watchdog.warning]).toEqual(['leader', null])
-})
+test(
+  'a leader steps down when its main thread is blocked for 60 s, but not for 2 s',
+  LONG,
+  async () => {
+    const { machines } = await startFleet()
+    const { node } = (await findLeader(machines.slice(0, 3))).member
+    await node.reconfigure({ leaderPriority: 9 })
+    const settings = resolveSettings({
+      location: 'unused',
+      address: 'a',
+      environment: virtualTime(),
+      log() {},
+    })
+    const lifetime = new Lifetime(settings.environment)
+    onTestFinished(() => lifetime.end(null))
+    const { term } = node.status()
+    let block = lifetime.sleep(2_000)
+    const watchdog = new Watchdog(node, { settings, lifetime } as MemberContext, () => block)
+    await lifetime.sleep(10_000)
+    expect(node.status()).toMatchObject({ role: 'leader', term })
+    block = lifetime.sleep(60_000)
+    for (const ms of [4_000, 50_000]) {
+      await lifetime.sleep(ms)
+      expect(node.status()).toMatchObject({ role: 'follower', term: term + 1 })
+    }
+    await lifetime.sleep(30_000)
+    expect([node.status().role, watchdog.warning]).toEqual(['leader', null])
+  },
+)
 
 test('aborted requests count towards the pending limit until the worker responds', async () => {
   const requests = new Requests(resolveOptions({ maxPendingReads: 1, maxPendingProposalBytes: 10 }))

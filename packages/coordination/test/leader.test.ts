@@ -4,6 +4,7 @@ import { type EmbeddedServer, startServer } from '@coracle/etcd-api'
 import { ClientError, Code, type EtcdClient } from '@coracle/etcd-client'
 import { until } from '@coracle/tooling-test-support'
 import { Etcd3 } from 'etcd3'
+import { LONG } from '@coracle/tooling-vitest/long'
 import { afterAll, beforeAll, beforeEach, describe, expect, onTestFinished, test } from 'vitest'
 import { coordination, observeLeader, type ObserveOptions } from '../src/index.ts'
 
@@ -81,14 +82,14 @@ describe('interoperability with the etcd3 package', () => {
     return old
   }
 
-  test('an etcd3 lock does not block a Coracle lock with the same name', async () => {
+  test('an etcd3 lock does not block a Coracle lock with the same name', LONG, async () => {
     const old = connectOld()
     const { lock, tryLock } = coordination(etcd)
     expect(await old.lock('a').do(() => tryLock('a', () => {}))).toMatchObject({ acquired: true })
     expect(await lock('a', () => old.lock('a').do(() => 'both'))).toBe('both')
   })
 
-  test('etcd3 and Coracle clients can take part in the same election', async () => {
+  test('etcd3 and Coracle clients can take part in the same election', LONG, async () => {
     const election = connectOld().election('a')
     const next = observe(etcd, { prefix: 'election/' })
     const first = await election.campaign('old').wait()

@@ -481,7 +481,7 @@ describe('schedule', () => {
     return first
   }
 
-  test('changing the cron expression does not trigger catch-up runs', async () => {
+  test('changing the cron expression does not trigger catch-up runs', LONG, async () => {
     await overdue('at-least-once')
     expect(await firstRunTime('@daily')).toBe(86_400_000)
     expect(await firstRunTime('@daily')).toBe(2 * 86_400_000)
@@ -489,7 +489,7 @@ describe('schedule', () => {
     expect(await firstRunTime('* * * * * *')).toBeGreaterThan(changedAt)
   })
 
-  test('restarts the schedule if the last run time is in the future', async () => {
+  test('restarts the schedule if the last run time is in the future', LONG, async () => {
     const future = new Date(Date.now() + 86_400_000).toISOString()
     await etcd.put('a.cursor', `${future} passed 1`)
     expect(await firstRunTime('* * * * * *')).toBeLessThanOrEqual(Date.now())

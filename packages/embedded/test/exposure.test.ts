@@ -1,3 +1,4 @@
+import { LONG } from '@coracle/tooling-vitest/long'
 import { expect, test } from 'vitest'
 import { startEmbedded } from '../src/index.ts'
 import { newDirectory, QUIET } from './support.ts'
@@ -11,15 +12,19 @@ test.each(['0.0.0.0:0', ':0', '[::]:0', 'http://0.0.0.0:0', '127.0.0.1.example:0
   },
 )
 
-test('listenClients accepts any address with insecureClients, or with authentication', async () => {
-  const options = { ...QUIET, location: await newDirectory(), listenClients: ['0.0.0.0:0'] }
-  await expect(startEmbedded(options)).rejects.toThrow(TypeError)
-  {
-    await using open = await startEmbedded({ ...options, insecureClients: true })
-    await open.client.users.add({ name: 'root', password: 'secret' })
-    await open.client.users.grantRole({ user: 'root', role: 'root' })
-    await open.client.auth.enable()
-  }
-  await using server = await startEmbedded(options)
-  expect(server.addresses).toEqual([expect.stringContaining('0.0.0.0:')])
-})
+test(
+  'listenClients accepts any address with insecureClients, or with authentication',
+  LONG,
+  async () => {
+    const options = { ...QUIET, location: await newDirectory(), listenClients: ['0.0.0.0:0'] }
+    await expect(startEmbedded(options)).rejects.toThrow(TypeError)
+    {
+      await using open = await startEmbedded({ ...options, insecureClients: true })
+      await open.client.users.add({ name: 'root', password: 'secret' })
+      await open.client.users.grantRole({ user: 'root', role: 'root' })
+      await open.client.auth.enable()
+    }
+    await using server = await startEmbedded(options)
+    expect(server.addresses).toEqual([expect.stringContaining('0.0.0.0:')])
+  },
+)

@@ -1,6 +1,7 @@
 import { once } from 'node:events'
 import { until } from '@coracle/tooling-test-support'
 import * as fc from 'fast-check'
+import { LONG } from '@coracle/tooling-vitest/long'
 import { afterAll, beforeAll, describe, expect, test } from 'vitest'
 import { ErrorCode, FrameType } from '../src/http2/frames.ts'
 import {
@@ -100,7 +101,7 @@ describe('write coalescing', () => {
     expect(join(...payloads(client, 1))).toEqual(join(...messages.map(message)))
   })
 
-  test('batches messages that were blocked by flow control', async () => {
+  test('batches messages that were blocked by flow control', LONG, async () => {
     using client = await opened(1, frame(FrameType.SETTINGS, 0, 0, setting(4, 0)))
     const messages = Array.from({ length: 100 }, (_, at) => numbered(at, 300))
     let taken = 0

@@ -1,4 +1,5 @@
 import * as fc from 'fast-check'
+import { LONG } from '@coracle/tooling-vitest/long'
 import { describe, expect, test } from 'vitest'
 import {
   checkLinearizability,
@@ -178,7 +179,7 @@ describe('the key-value model', () => {
 })
 
 describe('limits', () => {
-  test('returns unknown when the search exceeds maxSteps', () => {
+  test('returns unknown when the search exceeds maxSteps', LONG, () => {
     const writes = Array.from({ length: 12 }, (_, at) => write(`${at}`, 0, 9))
     const history = [...writes, read('x', 10, 11)]
     expect(checkLinearizability(register(), history, { maxSteps: 100 })).toEqual({

@@ -1,5 +1,5 @@
 import { runInNewContext } from 'node:vm'
-import { LONG } from '@coracle/tooling-vitest/long'
+import { LONG, scaled } from '@coracle/tooling-vitest/long'
 import * as fc from 'fast-check'
 import { expect, test } from 'vitest'
 import { clone } from '../src/codec/clone.ts'
@@ -64,7 +64,7 @@ test('the codec round-trips arbitrary values', () => {
       expect(copy(value, 'value')).toEqual(value)
       expect(hex(finish(clone(value)))).toBe(hex(value))
     }),
-    { seed: 1, numRuns: 300 },
+    { seed: 1, numRuns: scaled(60, 300) },
   )
 })
 

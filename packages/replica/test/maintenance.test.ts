@@ -4,6 +4,7 @@
  */
 import { setImmediate as settled } from 'node:timers/promises'
 import { type NodeStatus, type RaftNode, systemEnvironment } from '@coracle/raft-core'
+import { LONG } from '@coracle/tooling-vitest/long'
 import { describe, expect, test } from 'vitest'
 import { encode } from '../src/codec/encode.ts'
 import { type LocalResult, LocalState } from '../src/local/local-state.ts'
@@ -74,7 +75,7 @@ function leaderOf(machine: Machine) {
   return { local, replicated: local.interpreter.replicated, learners, append, register, tick }
 }
 
-test('frequent short timers do not cause a long timer to drift', async () => {
+test('frequent short timers do not cause a long timer to drift', LONG, async () => {
   const { replicated, append, register, tick } = leaderOf(
     defineMachine({
       initial: () => ({ isOver: false }),

@@ -80,6 +80,7 @@ test('a blocked log output does not block the member', LONG, async () => {
 
 test.each(scaled(['after startup'], ['before startup', 'after startup']))(
   'a member stops if its parent process exits (%s)',
+  LONG,
   async (when) => {
     const member = spawn(process.execPath, [builtProgram('main')], {
       stdio: ['ignore', 'ignore', 'pipe', 'ipc'],

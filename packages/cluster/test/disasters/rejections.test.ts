@@ -1,6 +1,7 @@
 import { copyStorage } from '@coracle/raft-core'
 import { memoryDisk } from '@coracle/storage-memory'
 import { eventually } from '@coracle/test-clock'
+import { LONG } from '@coracle/tooling-vitest/long'
 import { expect, test, vi } from 'vitest'
 import { type ClusterOptions, type Network, recoverMember } from '../../src/index.ts'
 import { findLeader, type Machine, startFleet, votersAt } from '../machines.ts'
@@ -45,7 +46,7 @@ test('a rejected copy does not replace its original, unless the operator clears 
   await eventually(() => expect(votersAt(copy)).toBe('bcd'))
 })
 
-test('a copy waits for a slow lookup of its original', async () => {
+test('a copy waits for a slow lookup of its original', LONG, async () => {
   const { machines, network } = await startFleet()
   const [a, , , copy] = machines
   await copyRunning(a, copy)
@@ -65,21 +66,25 @@ test('a copy waits for a slow lookup of its original', async () => {
   await expect(starting).rejects.toMatchObject({ reason: 'copy', runningAt: 'a' })
 })
 
-test('only a member with a new address waits for a lookup, and warns if it hangs', async () => {
-  const { machines, network } = await startFleet()
-  const [a, , , moved] = machines
-  const lookUp = vi.fn(() => new Promise<void>(() => {}))
-  await crashAll([a])
-  await a.member.stopped
-  await a.start({ network: { ...network, lookUp } })
-  expect(lookUp).not.toHaveBeenCalled()
-  await crashAll([a])
-  await a.member.stopped
-  await copyDisk(a, moved)
-  await moved.start({ network: { ...network, lookUp } })
-  expect(lookUp.mock.calls).toEqual([['a']])
-  expect(moved.warnings).toContain('stored address "a" timed out or failed')
-})
+test(
+  'only a member with a new address waits for a lookup, and warns if it hangs',
+  LONG,
+  async () => {
+    const { machines, network } = await startFleet()
+    const [a, , , moved] = machines
+    const lookUp = vi.fn(() => new Promise<void>(() => {}))
+    await crashAll([a])
+    await a.member.stopped
+    await a.start({ network: { ...network, lookUp } })
+    expect(lookUp).not.toHaveBeenCalled()
+    await crashAll([a])
+    await a.member.stopped
+    await copyDisk(a, moved)
+    await moved.start({ network: { ...network, lookUp } })
+    expect(lookUp.mock.calls).toEqual([['a']])
+    expect(moved.warnings).toContain('stored address "a" timed out or failed')
+  },
+)
 
 test('clearRejection must be a token', async () => {
   await expect(start({ clearRejection: true as never })).rejects.toThrow(TypeError)

@@ -3,6 +3,7 @@
  * the writes.
  */
 import { until } from '@coracle/tooling-test-support'
+import { LONG } from '@coracle/tooling-vitest/long'
 import { expect, test } from 'vitest'
 import { type RawClient, startHarness, text } from '../support/harness.ts'
 import { startRealCluster } from '../support/real-cluster.ts'
@@ -17,7 +18,7 @@ const put = (client: RawClient): Promise<unknown> =>
 const activeAlarms = async ({ client }: { readonly client: RawClient }): Promise<unknown> =>
   (await client.call('Maintenance/Alarm', {}))['alarms'] ?? []
 
-test('a member raises NOSPACE when replicated writes exceed its own quota', async () => {
+test('a member raises NOSPACE when replicated writes exceed its own quota', LONG, async () => {
   await using cluster = await startRealCluster(({ id }) => ({
     limits: { quotaBackendBytes: id === 'a' ? 0 : 2 * MEGABYTE },
   }))

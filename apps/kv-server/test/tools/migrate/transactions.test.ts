@@ -1,5 +1,6 @@
 import { startServer } from '@coracle/etcd-api'
 import { type Event, Event_EventType } from '@coracle/etcd-protocol/wire'
+import { scaled } from '@coracle/tooling-vitest/long'
 import { expect, test } from 'vitest'
 import { buildChain } from '../../../src/tools/migrate/live/transactions.ts'
 
@@ -11,12 +12,14 @@ function permutations<Item>(items: readonly Item[]): Item[][] {
 }
 
 /** In these histories, `+a` puts key `a` and `-a` deletes it. Keys `x` and `y` already exist. */
-test.each([
-  ['+a +b +a +c', 4],
+const HISTORIES = [
   ['+a -a +b -b', 2],
-  ['-x -y +x +a', 4],
   ['-x +x -x +a', 3],
-])(
+  ['+a +b +a +c', 4],
+  ['-x -y +x +a', 4],
+] as const
+
+test.each(HISTORIES.slice(0, scaled(2, Infinity)))(
   'pipelined transactions never apply out of order (history: %s, transactions: %i)',
   async (history, length) => {
     await using server = await startServer()

@@ -1,4 +1,5 @@
 import { METHODS, type MethodSchema } from '@coracle/etcd-protocol'
+import { LONG } from '@coracle/tooling-vitest/long'
 import { afterAll, beforeAll, describe, expect, test } from 'vitest'
 import { findRule } from '../../../src/services/access/method-permissions.ts'
 import {
@@ -317,7 +318,7 @@ describe('with an invalid token', () => {
   )
 })
 
-describe('as root', () => {
+describe('as root', LONG, () => {
   test.each(TABLE.map((row) => [...row]))(
     'root can call %s with request %j',
     async (name, request) => {

@@ -76,7 +76,7 @@ describe('Authenticate', () => {
     expect(await outcomeOf(tokenOf(server.client, '', ''))).toEqual(FAILED)
   })
 
-  test('a user with an empty password can log in', async () => {
+  test('a user with an empty password can log in', LONG, async () => {
     const { manage } = await start()
     await manage('Auth/UserAdd', { name: 'empty' })
     expect(await tokenOf(server.client, 'empty', '')).toMatch(/^[a-zA-Z]{16}\.\d+$/)
@@ -91,7 +91,7 @@ describe('Authenticate', () => {
     expect(await outcomeOf(tokenOf(client, 'ann', 'new'))).toBe('answered')
   })
 
-  test('a password above 72 bytes from an older etcd is verified', async () => {
+  test('a password above 72 bytes from an older etcd is verified', LONG, async () => {
     const { manage, client } = await start()
     const password = `${'x'.repeat(71)}🔑 and more`
     await manage('Auth/UserAdd', { name: 'bob', hashedPassword: btoa(hashSync(password, 4)) })
@@ -99,7 +99,7 @@ describe('Authenticate', () => {
     expect(await outcomeOf(tokenOf(client, 'bob', 'x'.repeat(80)))).toEqual(FAILED)
   })
 
-  test('a password can be changed by its hash, which never leaves it empty', async () => {
+  test('a password can be changed by its hash, which never leaves it empty', LONG, async () => {
     const { manage, client } = await start()
     const valid = btoa(hashSync('new', FAST.bcryptCost))
     for (const hashedPassword of [valid, btoa(`${atob(valid)}\n`)]) {
@@ -111,14 +111,14 @@ describe('Authenticate', () => {
     expect(await outcomeOf(tokenOf(client, 'ann', 'x'))).toBe('answered')
   })
 
-  test('a user who is added with a hash does not get an empty password', async () => {
+  test('a user who is added with a hash does not get an empty password', LONG, async () => {
     const { manage, client } = await start()
     await manage('Auth/UserAdd', { name: 'bob', hashedPassword: btoa(hashSync('bob', 4)) })
     expect(await outcomeOf(tokenOf(client, 'bob', ''))).toEqual(FAILED)
     expect(await outcomeOf(tokenOf(client, 'bob'))).toBe('answered')
   })
 
-  test('a malformed or too costly hash is rejected, and the password stays', async () => {
+  test('a malformed or too costly hash is rejected, and the password stays', LONG, async () => {
     const { manage, client } = await start()
     const hash = hashSync('new', 4)
     const withCost = (cost: string) => btoa(hash.replace('04', cost))
@@ -252,14 +252,18 @@ describe('a simple token', () => {
     expect(await outcomeOf(put(again))).toEqual(BAD_TOKEN)
   })
 
-  test('old tokens stay invalid after authentication is disabled and enabled again', async () => {
-    const { manage } = await start()
-    const token = await tokenOf(server.client, 'ann')
-    await manage('Auth/AuthDisable')
-    await put(token)
-    await server.client.call('Auth/AuthEnable')
-    expect(await outcomeOf(put(token))).toEqual(BAD_TOKEN)
-  })
+  test(
+    'old tokens stay invalid after authentication is disabled and enabled again',
+    LONG,
+    async () => {
+      const { manage } = await start()
+      const token = await tokenOf(server.client, 'ann')
+      await manage('Auth/AuthDisable')
+      await put(token)
+      await server.client.call('Auth/AuthEnable')
+      expect(await outcomeOf(put(token))).toEqual(BAD_TOKEN)
+    },
+  )
 
   test('a member catches up before rejecting a well-formed token', async () => {
     const { node, tokens } = await start()
@@ -633,7 +637,7 @@ describe('a JWT', () => {
     return { privateKey: bytes(made.privateKey.export({ type: 'pkcs8', format: 'pem' })) }
   }
 
-  test.each(keys)('a JWT can be signed with %s', async (method, made) => {
+  test.each(keys)('a JWT can be signed with %s', LONG, async (method, made) => {
     const { tokens } = await start({
       auth: { ...FAST, environment, tokens: { method, ...made() } },
     })

@@ -3,6 +3,7 @@
  * losing permission.
  */
 import { RaftError } from '@coracle/raft-core'
+import { LONG } from '@coracle/tooling-vitest/long'
 import { afterEach, describe, expect, test } from 'vitest'
 import { enable, type Guarded, outcomeOf, startWithAuth, tokenOf } from '../../support/guarded.ts'
 import { type Harness, type RawDuplex, startHarness, text } from '../../support/harness.ts'
@@ -140,15 +141,23 @@ describe('a running watch', () => {
     expect(again.arrived).toBe(0)
   })
 
-  test('a watch continues if the password is set to the same value, but its token is revoked', async () => {
-    const server = await guarded()
-    using watch = await watching(server, server.tokens.ann)
-    await server.manage('Auth/UserChangePassword', { name: 'ann', password: 'ann' })
-    await server.manage('KV/Put', { key })
-    expect(await watch.next()).toMatchObject({ events: [{ kv: { key: 'k' } }] })
-    const read = server.client.call('KV/Range', { key }, { metadata: { token: server.tokens.ann } })
-    expect(await outcomeOf(read)).toMatchObject({ details: 'etcdserver: invalid auth token' })
-  })
+  test(
+    'a watch continues if the password is set to the same value, but its token is revoked',
+    LONG,
+    async () => {
+      const server = await guarded()
+      using watch = await watching(server, server.tokens.ann)
+      await server.manage('Auth/UserChangePassword', { name: 'ann', password: 'ann' })
+      await server.manage('KV/Put', { key })
+      expect(await watch.next()).toMatchObject({ events: [{ kv: { key: 'k' } }] })
+      const read = server.client.call(
+        'KV/Range',
+        { key },
+        { metadata: { token: server.tokens.ann } },
+      )
+      expect(await outcomeOf(read)).toMatchObject({ details: 'etcdserver: invalid auth token' })
+    },
+  )
 
   test('a watch is not affected by token expiry or by changes to other users', async () => {
     const server = await guarded()

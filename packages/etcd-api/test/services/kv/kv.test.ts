@@ -1,3 +1,4 @@
+import { LONG } from '@coracle/tooling-vitest/long'
 import { afterAll, beforeAll, describe, expect, test } from 'vitest'
 import { CLUSTER_ID, type Harness, MEMBER_ID, startHarness, text } from '../../support/harness.ts'
 
@@ -200,35 +201,43 @@ describe('KV', () => {
     expect(count).toEqual([{ range_response: { header: whole['header'], count: 50 } }])
   })
 
-  test('RangeStream sends fewer keys per message after a message exceeds the size limit', async () => {
-    await using fresh = await startHarness({ limits: { maxRequestBytes: 20_000 } })
-    const value = new Uint8Array(3_000)
-    for (let i = 10; i < 40; i++) await fresh.client.call('KV/Put', { key: text(`k${i}`), value })
-    const chunks = await fresh.client.stream('KV/RangeStream', {
-      key: text('k'),
-      range_end: text('l'),
-    })
-    const parts = chunks.map((chunk) => chunk['range_response'] as { kvs: unknown[] })
-    expect(parts.map(({ kvs }) => kvs.length)).toEqual([10, 5, 5, 5, 5])
-  })
-
-  test('RangeStream bounds the chunk size when large values follow small values', async () => {
-    await using fresh = await startHarness({ limits: { maxRequestBytes: 20_000 } })
-    for (let i = 10; i < 40; i++)
-      await fresh.client.call('KV/Put', {
-        key: text(`k${i}`),
-        value: new Uint8Array(i < 20 ? 1 : 15_000),
+  test(
+    'RangeStream sends fewer keys per message after a message exceeds the size limit',
+    LONG,
+    async () => {
+      await using fresh = await startHarness({ limits: { maxRequestBytes: 20_000 } })
+      const value = new Uint8Array(3_000)
+      for (let i = 10; i < 40; i++) await fresh.client.call('KV/Put', { key: text(`k${i}`), value })
+      const chunks = await fresh.client.stream('KV/RangeStream', {
+        key: text('k'),
+        range_end: text('l'),
       })
-    const chunks = await fresh.client.stream('KV/RangeStream', {
-      key: text('k'),
-      range_end: text('l'),
-    })
-    const parts = chunks.map((chunk) => chunk['range_response'] as { kvs: unknown[] })
-    expect(parts.flatMap(({ kvs }) => kvs)).toHaveLength(30)
-    expect(Math.max(...parts.slice(1).map(({ kvs }) => kvs.length))).toBe(3)
-  })
+      const parts = chunks.map((chunk) => chunk['range_response'] as { kvs: unknown[] })
+      expect(parts.map(({ kvs }) => kvs.length)).toEqual([10, 5, 5, 5, 5])
+    },
+  )
 
-  test('a mid-stream disconnect does not affect other clients', async () => {
+  test(
+    'RangeStream bounds the chunk size when large values follow small values',
+    LONG,
+    async () => {
+      await using fresh = await startHarness({ limits: { maxRequestBytes: 20_000 } })
+      for (let i = 10; i < 40; i++)
+        await fresh.client.call('KV/Put', {
+          key: text(`k${i}`),
+          value: new Uint8Array(i < 20 ? 1 : 15_000),
+        })
+      const chunks = await fresh.client.stream('KV/RangeStream', {
+        key: text('k'),
+        range_end: text('l'),
+      })
+      const parts = chunks.map((chunk) => chunk['range_response'] as { kvs: unknown[] })
+      expect(parts.flatMap(({ kvs }) => kvs)).toHaveLength(30)
+      expect(Math.max(...parts.slice(1).map(({ kvs }) => kvs.length))).toBe(3)
+    },
+  )
+
+  test('a mid-stream disconnect does not affect other clients', LONG, async () => {
     await using fresh = await startHarness()
     const value = new Uint8Array(100_000)
     for (let i = 10; i < 40; i++) await fresh.client.call('KV/Put', { key: text(`k${i}`), value })

@@ -130,7 +130,7 @@ test('does not leak encoded events from short-lived watchers', LONG, async () =>
   expect(events.filter((event) => event.deref() !== undefined).length).toBeLessThan(5)
 })
 
-test('watchers of nested ranges share most encoded events of a large revision', async () => {
+test('watchers of nested ranges share most encoded events of a large revision', LONG, async () => {
   await using harness = await startHarness()
   const { node, stateMachine } = harness
   const ids = { cluster: { id: 1n }, member: { id: 1n } }
