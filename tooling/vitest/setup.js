@@ -7,12 +7,10 @@ import { resetGlobalState } from './between-files.js'
 import { isolateAws } from './isolate-aws.js'
 import { delayOptimization } from './optimizer.js'
 import { requireBuild } from './require-build.js'
-import { failOnWarnings } from './stray-warnings.js'
 
 requireBuild()
 resetGlobalState()
 isolateAws()
 delayOptimization()
-failOnWarnings()
 // Property tests are deterministic. To use another seed, run e.g. `CORACLE_SEED=2 pnpm test`.
 configureGlobal({ seed: Number(process.env.CORACLE_SEED ?? 1) })

@@ -59,18 +59,3 @@ test('prints the progress, and the reason for a skipped test', () => {
   expect(stdout).toContain('Progress: 1 of 1 test files')
   expect(stdout).toMatch(/^not run: .* \(the platform lacks it\)$/m)
 })
-
-test.each([
-  ['true', '!long', 1],
-  ['true', 'long || !long', 0],
-  ['', '!long', 0],
-])(
-  'a printed warning fails only the quick tests in CI (CORACLE_ALL_TESTS=%s, tags: %s)',
-  (value, tags, failed) => {
-    const { status, stdout } = run('warns', { CORACLE_ALL_TESTS: value }, [`--tags-filter=${tags}`])
-    expect([status, stdout]).toEqual([
-      failed,
-      expect.stringContaining(`1 passed, ${failed} failed`),
-    ])
-  },
-)
