@@ -4,7 +4,8 @@
 export const LIBRARY_GUIDE = 'apps/docs/core/installing.md'
 
 const VENDOR_COMMAND = /\$\(npx -y pnpm@12 -C \.\.\/coracle vendor ([^)]+)\)/g
-const NEEDS_CLONE = /\.\.\/coracle(?![\w.-]\w)|\[[^\]]*(clone|checkout)[^\]]*\]\([^)]*installing\.md/
+const NEEDS_CLONE =
+  /\.\.\/coracle(?![\w.-]\w)|\[[^\]]*(clone|checkout)[^\]]*\]\([^)]*installing\.md/
 const UNPUBLISHED = /not\s+(yet\s+)?(published\s+(to|on)|on\s+npm)/
 
 /** A space in a phrase also matches a line break. */

@@ -32,8 +32,8 @@ function namesIn(documents: readonly string[]): Record<string, true> {
 }
 
 /** Omits `predatesHost`, which is no longer written if it is false. Every release accepts that. */
-function required({ '"predatesHost":': _, ...names }: Record<string, true>): Record<string, true> {
-  return names
+function required(names: Record<string, true>): Record<string, true> {
+  return Object.fromEntries(Object.entries(names).filter(([name]) => name !== '"predatesHost":'))
 }
 
 async function changeGroups(hosts: Hosts): Promise<void> {
