@@ -5,7 +5,7 @@ import type { Query } from '../data/keep-current.ts'
 import { useQuery } from '../data/query.ts'
 import { hrefOf } from '../data/route.ts'
 import { RatesChart } from '../parts/chart.tsx'
-import { openDialog, WriteButton } from '../parts/dialog.tsx'
+import { findPendingChange, openDialog, WriteButton } from '../parts/dialog.tsx'
 import { Icon } from '../parts/icon.tsx'
 import { Card, Fact, Heading, Notice, Table } from '../parts/layout.tsx'
 import { Loaded } from '../parts/states.tsx'
@@ -54,11 +54,11 @@ export function ClusterView({ cluster: query }: { cluster: Query<Cluster> }) {
 }
 
 function BackupButton() {
-  const isRoot = useContext(MayWrite)
+  const obstacle = useContext(MayWrite) ? findPendingChange() : 'A backup requires the root role'
   return (
     <button
-      disabled={!isRoot}
-      title={isRoot ? undefined : 'A backup requires the root role'}
+      disabled={obstacle !== undefined}
+      title={obstacle}
       onClick={() => (openDialog.value = <BackupDialog />)}
     >
       <Icon name="download" />

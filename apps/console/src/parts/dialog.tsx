@@ -13,6 +13,11 @@ export const openDialog = signal<ComponentChildren>(null)
 /** Whether the user closed the dialog during its action. It stays mounted until the result is known. */
 export const isDismissed = signal(false)
 
+/** Returns why no dialog may open now, because it would replace the dialog of a pending change. */
+export function findPendingChange(): string | undefined {
+  return isDismissed.value ? 'Another change is still in progress' : undefined
+}
+
 /** A button that opens a dialog. Disabled unless editing is enabled and permitted. */
 export function WriteButton({
   dialog,
@@ -20,9 +25,8 @@ export function WriteButton({
   kind,
 }: Parent & { dialog: ComponentChildren; kind?: 'primary' | 'small' }) {
   const readOnly = isEditing.value ? undefined : 'The page is read-only: switch on “Allow editing”'
-  const pending = isDismissed.value ? 'Another change is still in progress' : undefined
   const obstacle = useContext(MayWrite)
-    ? (readOnly ?? pending)
+    ? (readOnly ?? findPendingChange())
     : 'Your roles do not permit this change'
   return (
     <button

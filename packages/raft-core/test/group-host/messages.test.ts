@@ -4,7 +4,7 @@ import type { GroupOptions } from '../../src/group-host/index.ts'
 import type { Heartbeat } from '../../src/messages.ts'
 import { Kind } from '../../src/shared-transport/packets.ts'
 import { pass, until } from '../shared-transport/network.ts'
-import { Hosts, startRoom } from './hosts.ts'
+import { FIXED, Hosts, startRoom } from './hosts.ts'
 import { peersOf, running, view } from './reports.ts'
 import { type Options, ScriptedPeer, startMember, startScripted } from './scripted-peer.ts'
 
@@ -100,15 +100,28 @@ test.each([
   expect(started).toEqual(expected)
 })
 
-test('a process without a host cannot make a host create a replica', async () => {
-  const hosts = new Hosts(['a', 'b'])
-  const b = new ScriptedPeer(hosts, 'b', false)
-  await b.started
-  const a = await hosts.start('a')
-  await until(() => a.status().peers[0]?.state === 'up')
-  await b.send(heartbeat(0))
-  await pass(10_000)
-  expect(a.list()).toEqual([])
+describe('a process without a host', () => {
+  async function startMixed() {
+    const hosts = new Hosts(['a', 'b'])
+    const b = new ScriptedPeer(hosts, 'b', false)
+    await b.started
+    const a = await hosts.start('a')
+    await until(() => a.status().peers[0]?.state === 'up')
+    return { a, b }
+  }
+
+  test('cannot make a host create a replica', async () => {
+    const { a, b } = await startMixed()
+    await b.send(heartbeat(0))
+    await pass(10_000)
+    expect(a.list()).toEqual([])
+  })
+
+  test.each([{}, FIXED])('cannot be a member of a new group (%o)', async (options) => {
+    const { a } = await startMixed()
+    await expect(a.create('room', ['a', 'b'], options)).rejects.toThrow('b runs no group host')
+    expect(a.list()).toEqual([])
+  })
 })
 
 test.each<[string, Partial<Heartbeat>, boolean]>([
