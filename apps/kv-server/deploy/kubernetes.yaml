@@ -1,5 +1,5 @@
 # Rendered by helm from the chart in this directory, whose files have the SHA-256
-# 9fa5cf1bc12862212b9e895bc4fe3d658d119fb59a241c12699b0b093d7e6084
+# 25ef3845775035c096dfe964fc5cc9168e078d6dffebd156f452279044de2763
 ---
 # Source: coracle/templates/disruption-budget.yaml
 # Node drains may evict only one member at a time.
@@ -10,7 +10,7 @@ metadata:
   labels:
     app.kubernetes.io/name: coracle
     app.kubernetes.io/instance: coracle
-    app.kubernetes.io/version: "2.0.0"
+    app.kubernetes.io/version: "2.1.0"
     app.kubernetes.io/managed-by: Helm
 spec:
   maxUnavailable: 1
@@ -29,7 +29,7 @@ metadata:
   labels:
     app.kubernetes.io/name: coracle
     app.kubernetes.io/instance: coracle
-    app.kubernetes.io/version: "2.0.0"
+    app.kubernetes.io/version: "2.1.0"
     app.kubernetes.io/managed-by: Helm
 data:
   ETCD_INITIAL_CLUSTER: "coracle-0=http://coracle-0.coracle-members.default.svc:2380,coracle-1=http://coracle-1.coracle-members.default.svc:2380,coracle-2=http://coracle-2.coracle-members.default.svc:2380"
@@ -46,7 +46,7 @@ metadata:
   labels:
     app.kubernetes.io/name: coracle
     app.kubernetes.io/instance: coracle
-    app.kubernetes.io/version: "2.0.0"
+    app.kubernetes.io/version: "2.1.0"
     app.kubernetes.io/managed-by: Helm
 spec:
   selector:
@@ -64,7 +64,7 @@ metadata:
   labels:
     app.kubernetes.io/name: coracle
     app.kubernetes.io/instance: coracle
-    app.kubernetes.io/version: "2.0.0"
+    app.kubernetes.io/version: "2.1.0"
     app.kubernetes.io/managed-by: Helm
 spec:
   clusterIP: None
@@ -86,10 +86,10 @@ metadata:
   labels:
     app.kubernetes.io/name: coracle
     app.kubernetes.io/instance: coracle
-    app.kubernetes.io/version: "2.0.0"
+    app.kubernetes.io/version: "2.1.0"
     app.kubernetes.io/managed-by: Helm
   annotations:
-    checksum/rollout: "84aebbdecb1ed0025dd098589b37e3354782d76c7c3c58a4239acb5cdd0d0c59"
+    checksum/rollout: "191683698497ee3820fa0b0d46fca5bd4aee2be2226fd97e5f51e787d8ca902e"
     # Read by the checks of the next upgrade.
     coracle/chart: "coracle"
     coracle/replicas: "3"
@@ -108,7 +108,7 @@ spec:
       labels:
         app.kubernetes.io/name: coracle
         app.kubernetes.io/instance: coracle
-        app.kubernetes.io/version: "2.0.0"
+        app.kubernetes.io/version: "2.1.0"
         app.kubernetes.io/managed-by: Helm
     spec:
       automountServiceAccountToken: false
@@ -123,7 +123,7 @@ spec:
       terminationGracePeriodSeconds: 30
       containers:
         - name: coracle
-          image: "coracle:2.0.0"
+          image: "coracle:2.1.0"
           imagePullPolicy: IfNotPresent
           securityContext:
             allowPrivilegeEscalation: false

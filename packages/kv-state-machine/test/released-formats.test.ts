@@ -103,6 +103,16 @@ testReleasedFormats(import.meta.url, {
     write: (commands) => commands.map(encodeCommand),
     read: (commands) => commands.map(decodeCommand),
   }),
+  additions: format({
+    sample: [{ by: -5, min: -(2 ** 53 - 1), max: 2 ** 40 }],
+    write: (additions) =>
+      additions.map((addition) => {
+        const request = { key: Buffer.from('counter'), value: new Uint8Array(0), addition }
+        return encodeCommand({ type: 'put', request })
+      }),
+    read: (commands) =>
+      commands.map(decodeCommand).map((each) => each?.type === 'put' && each.request.addition),
+  }),
   'command identities': format({
     sample: [{ user: 'ada', revision: 5 }, 'member'] as const,
     write([identity]) {
