@@ -258,7 +258,7 @@ describe('malformed input', () => {
   })
 
   test.each([
-    ['an invalid message', Uint8Array.of(11, 200), 'a message has an unknown type'],
+    ['an invalid message', Uint8Array.of(12, 200), 'a message has an unknown type'],
     [
       'a message above maxMessageBytes',
       new Uint8Array(1_001),
