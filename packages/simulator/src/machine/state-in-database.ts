@@ -36,6 +36,8 @@ interface Parts {
   readonly injected: (fault: Fault) => void
   /** Whether snapshots may include later commands, which violates the contract. */
   readonly isLate: boolean
+  /** Whether other nodes may have another kind of state machine. */
+  readonly isMixed: boolean
 }
 
 /** The probability of each fault of a copy. */
@@ -66,12 +68,13 @@ export class StateInDatabase {
   readonly #hangsEnded = new Promise<void>((resolve) => (this.#endHangs = resolve))
 
   constructor(parts: Parts) {
-    const { random, isLate } = parts
+    const { random, isLate, isMixed } = parts
     this.#parts = parts
     this.random = random
     this.isLate = isLate
     this.isIndexLive = isLate || random.chance(0.5)
-    this.storesFailedIndex = random.chance(0.5)
+    // Only this kind of state machine ignores a failed command that its snapshot already includes.
+    this.storesFailedIndex = random.chance(0.5) || isMixed
     this.isSnapshotLive = !isLate && random.chance(0.3)
   }
 

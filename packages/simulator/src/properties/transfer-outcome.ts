@@ -7,7 +7,10 @@ export const transferOutcome: Property = {
     return {
       answered({ kind, life: { id } }, ending) {
         if (kind !== 'transfer' || ending.type !== 'done') return
-        const leader = world.statusOf(id)?.leader ?? null
+        const status = world.statusOf(id)
+        // A node that is shutting down stops as soon as it knows the new leader, and then reports none.
+        if (status?.isStopped === true) return
+        const leader = status?.leader ?? null
         if (leader === null || leader === id)
           violated(
             `${id} completed a leadership transfer, but its leader is ${leader ?? 'unknown'}`,
