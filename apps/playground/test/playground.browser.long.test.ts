@@ -171,28 +171,28 @@ test.runIf(hasChromium)("the drawing is on a phone's first screen", async () => 
 
 const PHONE = { viewport: { width: 390, height: 664 }, hasTouch: true, isMobile: true }
 
-test.runIf(hasChromium)(
-  'a tap drops a message, but a scroll that starts on it does not',
-  async () => {
-    const page = await open('#moves=advance*20&at=9', PHONE)
-    const message = button(page, /^Drop/).first()
-    const { x, y, width, height } = (await message.locator('rect').boundingBox())!
-    const session = await page.context().newCDPSession(page)
-    const touch = (type: 'touchStart' | 'touchMove', rise: number) =>
-      session.send('Input.dispatchTouchEvent', {
-        type,
-        touchPoints: [{ x: x + width / 2, y: y + height / 2 - rise }],
-      })
-    await touch('touchStart', 0)
-    for (const rise of [30, 60]) await touch('touchMove', rise)
-    await page.waitForFunction('scrollY > 0')
-    await session.send('Input.dispatchTouchEvent', { type: 'touchEnd', touchPoints: [] })
-    expect(await page.getByRole('slider').getAttribute('max')).toBe('20')
+test.runIf(hasChromium)('a scroll that starts on a message does not drop it', async () => {
+  const page = await open('#moves=advance*20&at=9', PHONE)
+  const message = button(page, /^Drop/).first()
+  const { x, y, width, height } = (await message.locator('rect').boundingBox())!
+  const session = await page.context().newCDPSession(page)
+  const touch = (type: 'touchStart' | 'touchMove', rise: number) =>
+    session.send('Input.dispatchTouchEvent', {
+      type,
+      touchPoints: [{ x: x + width / 2, y: y + height / 2 - rise }],
+    })
+  await touch('touchStart', 0)
+  for (const rise of [30, 60]) await touch('touchMove', rise)
+  await page.waitForFunction('scrollY > 0')
+  await session.send('Input.dispatchTouchEvent', { type: 'touchEnd', touchPoints: [] })
+  expect(await page.getByRole('slider').getAttribute('max')).toBe('20')
+})
 
-    await message.locator('rect').tap({ force: true })
-    await page.waitForURL(/drop/)
-  },
-)
+test.runIf(hasChromium)('a tap drops a message', async () => {
+  const page = await open('#moves=advance*20&at=9', PHONE)
+  await button(page, /^Drop/).first().locator('rect').tap({ force: true })
+  await expect.poll(() => page.url()).toContain('drop')
+})
 
 test.runIf(hasChromium)('a phone shows why a proposal was rejected', async () => {
   const page = await open('', PHONE)
