@@ -57,13 +57,15 @@ async function startJoining(machine: Machine, id: string, others: Machine[]): Pr
   machine.start()
 }
 
-/** Sends requests over keep-alive connections, until the process closes them. */
-async function keepBusy({ id, port }: Machine): Promise<void> {
+/** Sends requests over keep-alive connections, until the process closes them. Returns the distinct responses. */
+async function keepBusy({ id, port }: Machine): Promise<string[]> {
+  const responses = new Set<string>()
   const url = `http://127.0.0.1:${port}/value?key=busy-${id}&value=hello`
   const lane = async (): Promise<void> => {
-    for (;;) await (await fetch(url, { method: 'POST' })).text()
+    for (;;) responses.add(await (await fetch(url, { method: 'POST' })).text())
   }
   await Promise.allSettled([lane(), lane(), lane()])
+  return [...responses]
 }
 
 test.runIf(isInstalled('systemd-analyze'))('systemd accepts the unit', async () => {
@@ -86,7 +88,7 @@ describe.runIf(['sh', 'curl', 'openssl'].every(isInstalled))("the page's command
       const client = keepBusy(machine)
       await get(machine, `busy-${machine.id}`)
       expect(await machine.stop('SIGTERM')).toEqual([0, null])
-      await client
+      expect((await client).join()).not.toContain('STOPPED')
       machine.start()
       await ready(machine)
     }
