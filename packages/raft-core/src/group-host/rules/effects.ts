@@ -2,7 +2,10 @@ import { RaftError } from '../../errors.ts'
 
 /** Creates the error for a call that has taken effect, whose code must not deny that. */
 export function effectError(effect: string, cause: unknown): RaftError {
-  if (cause instanceof RaftError && cause.code === 'STOPPED') return cause
+  if (cause instanceof RaftError && cause.code === 'STOPPED')
+    return cause.reason === 'no-effect'
+      ? new RaftError('STOPPED', `${effect}, but the node then stopped`, { cause })
+      : cause
   const why = cause instanceof Error ? cause.message : String(cause)
   return new RaftError('OUTCOME_UNKNOWN', `${effect}, but the call then failed: ${why}`, { cause })
 }
