@@ -22,6 +22,8 @@ export interface Load {
   readonly valueBytes?: number
   /** Default 1. */
   readonly seconds?: number
+  /** Ends the load earlier, after this many calls. */
+  readonly count?: number
 }
 
 /** A three-process cluster, controlled over stdin and stdout as described in replica/member.ts. */
@@ -48,8 +50,8 @@ export async function startTrio(program: string, args: readonly string[]): Promi
     throw error
   })
   return {
-    async rate({ inFlight, pace, valueBytes, seconds = 1 }) {
-      const request = [inFlight, seconds, pace, valueBytes ?? []].flat().join(' ')
+    async rate({ inFlight, pace, valueBytes = 0, seconds = 1, count }) {
+      const request = [inFlight, seconds, pace, valueBytes, count ?? []].flat().join(' ')
       for (const member of members) member.writeLine(request)
       const rate = Math.max(...(await nextLines()).map(Number))
       if (rate === 0) throw new Error(`${args.join(' ')} has lost its leader: is the machine busy?`)

@@ -33,7 +33,11 @@ const SELECTION = [
   {
     title: 'Raft library vs. the fastest Go library',
     ratio: 'Coracle / fastest',
-    labels: ['proposals, 1 in flight', 'proposals, 4,096 in flight'],
+    labels: [
+      'proposals, 1 in flight, cold',
+      'proposals, 1 in flight, warm',
+      'proposals, 4,096 in flight',
+    ],
   },
   ...['leader', 'follower', 'separate server'].map((deployment) => ({
     title: `Tables on a ${deployment} vs. Postgres`,

@@ -1,6 +1,6 @@
 /**
  * A benchmark cluster member. Prints a line when ready, then runs a workload for each input line
- * `IN_FLIGHT SECONDS PACE [VALUE_BYTES]`. The leader prints its throughput, and followers print 0.
+ * `IN_FLIGHT SECONDS PACE VALUE_BYTES [COUNT]`. The leader prints its throughput, and followers print 0.
  */
 import { randomBytes } from 'node:crypto'
 import { createInterface } from 'node:readline'
@@ -37,12 +37,13 @@ const start = { replica, store, counter }[kind.split(':')[0] as string] ?? bareN
 const subject = await start()
 console.log('ready')
 for await (const line of createInterface(process.stdin)) {
-  const [inFlight, seconds, pace, valueBytes] = line.split(' ')
+  const [inFlight, seconds, pace, valueBytes, count = Infinity] = line.split(' ')
   const call = (): Promise<unknown> => subject.call(Number(valueBytes))
   // Issue each call from a separate event-loop task, as an HTTP server would.
   const paced = pace === 'apart' ? () => nextTask().then(call) : call
   const isLeader = subject.status().role === 'leader'
-  console.log(isLeader ? await rate(paced, Number(inFlight), Number(seconds)) : 0)
+  const load = { inFlight: Number(inFlight), seconds: Number(seconds), count: Number(count) }
+  console.log(isLeader ? await rate(paced, load) : 0)
 }
 process.exit()
 
@@ -131,15 +132,17 @@ function createStorage(): Storage {
 
 async function rate(
   request: () => Promise<unknown>,
-  inFlight: number,
-  seconds: number,
+  { inFlight, seconds, count }: Record<'inFlight' | 'seconds' | 'count', number>,
 ): Promise<number> {
   const began = performance.now()
   const over = AbortSignal.timeout(seconds * 1_000)
-  let answered = 0
+  let started = 0
   const client = async (): Promise<void> => {
-    for (; !over.aborted; answered++) await request()
+    while (!over.aborted && started < count) {
+      started += 1
+      await request()
+    }
   }
   await Promise.all(Array.from({ length: inFlight }, client))
-  return (answered * 1_000) / (performance.now() - began)
+  return (started * 1_000) / (performance.now() - began)
 }
