@@ -3,6 +3,7 @@ import type { StateMachine } from '../contracts/state-machine.ts'
 import type { Storage } from '../contracts/storage.ts'
 import type { TransportHandlers } from '../contracts/transport.ts'
 import { type RaftNode, startNode } from '../node/node.ts'
+import { systemEnvironment } from '../platform/environment.ts'
 import { bootstrapMembership, type NodeId } from '../types.ts'
 import { wrapTransport } from '../wrap.ts'
 import { check } from './check.ts'
@@ -71,6 +72,8 @@ export class RaftCluster implements AsyncDisposable {
     const peers = NODE_IDS.map((id) => ({ id, address: network?.address(id) ?? id }))
     const node = await startNode({
       ...OPTIONS,
+      // With a custom environment, `close` does not wait for pending calls, which may never complete.
+      environment: systemEnvironment(),
       id,
       membership: bootstrapMembership(peers),
       storage,
