@@ -18,5 +18,5 @@ export function bindContext<Args extends unknown[], Result>(
 ): (...args: Args) => Result {
   if (hooks === undefined) return action
   const resource = new hooks.AsyncResource('coracle')
-  return (...args) => resource.runInAsyncScope(() => action(...args))
+  return (...args) => resource.runInAsyncScope(action, undefined, ...args)
 }

@@ -12,7 +12,11 @@ const KIB = 1 << 10
 const URGENT = { isUrgent: true }
 
 function open(options: Partial<NodeOptions> = {}, budget?: SharedBudget) {
-  const proposals = new Proposals<string>(resolveOptions(options), new MetricRecorder(), budget)
+  const proposals = new Proposals<string>(
+    resolveOptions(options),
+    new MetricRecorder(),
+    budget?.createShare(),
+  )
   const outcomes: ReturnType<typeof watchOutcome>[] = []
   return {
     proposals,
@@ -228,22 +232,26 @@ describe('forwarded batches', () => {
 describe('a shared budget', () => {
   test('admits any amount below its limit, and then only an equal share', () => {
     const budget = new SharedBudget(100)
-    const [flooding, quiet] = [{}, {}]
-    expect(budget.hasCapacity(flooding, 99, 1)).toBe(true)
-    expect(budget.hasCapacity(flooding, 100, 1)).toBe(false)
-    expect(budget.hasCapacity(quiet, 10, 41)).toBe(false)
+    const [flooding, quiet] = [budget.createShare(), budget.createShare()]
+    expect(flooding.hasCapacity(99, 1)).toBe(true)
+    expect(flooding.hasCapacity(100, 1)).toBe(false)
+    expect(quiet.hasCapacity(10, 41)).toBe(false)
     expect(budget.totalBytes).toBe(110)
-    expect(budget.hasCapacity(quiet, 10, 40)).toBe(true)
+    expect(quiet.hasCapacity(10, 40)).toBe(true)
     expect(budget.totalBytes).toBe(150)
   })
 
   test('gives no share to a node that holds nothing, and never exceeds twice its limit', () => {
     const budget = new SharedBudget(100)
-    const idle = {}
-    budget.hold(idle, 5)
-    budget.hold(idle, 0)
-    budget.hold({}, 120)
-    expect([budget.hasCapacity({}, 0, 81), budget.hasCapacity({}, 0, 80)]).toEqual([false, true])
+    const [idle, flooding, late] = [
+      budget.createShare(),
+      budget.createShare(),
+      budget.createShare(),
+    ]
+    idle.hold(5)
+    idle.hold(0)
+    flooding.hold(120)
+    expect([late.hasCapacity(0, 81), late.hasCapacity(0, 80)]).toEqual([false, true])
   })
 })
 

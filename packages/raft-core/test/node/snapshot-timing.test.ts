@@ -25,7 +25,8 @@ describe('the snapshot schedule', () => {
     const environment = { now: () => clock.nowMs, random: () => random } as Environment
     const options = { snapshotBytes: 1_000, snapshotAgeMs: 4_000, snapshotEntries: 2_000 }
     const schedule = new SnapshotSchedule(environment, resolveOptions(options))
-    const isDue = (growth: Partial<typeof GROWTH>) => schedule.isDue({ ...GROWTH, ...growth })
+    const isDue = (growth: Partial<typeof GROWTH>) =>
+      schedule.isDue({ ...GROWTH, ...growth }, clock.nowMs)
     return { clock, schedule, isDue }
   }
 
@@ -92,11 +93,11 @@ describe('the snapshot schedule', () => {
     const seconds = Array.from({ length: 8 }, () => schedule.noteFailure() / 1_000)
     expect(seconds).toEqual([1, 2, 4, 8, 16, 32, 64, 64])
     schedule.noteRead()
-    expect([schedule.isBackingOff, schedule.noteFailure()]).toEqual([false, 1_000])
+    expect([schedule.isBackingOff(clock.nowMs), schedule.noteFailure()]).toEqual([false, 1_000])
     clock.nowMs += 999
-    expect(schedule.isBackingOff).toBe(true)
+    expect(schedule.isBackingOff(clock.nowMs)).toBe(true)
     clock.nowMs += 1
-    expect(schedule.isBackingOff).toBe(false)
+    expect(schedule.isBackingOff(clock.nowMs)).toBe(false)
   })
 })
 

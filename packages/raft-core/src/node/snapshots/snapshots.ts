@@ -104,8 +104,13 @@ export class Snapshots {
   }
 
   /** Starts a snapshot if one is due, and returns true if it did. */
-  takeIfDue(): boolean {
-    return this.#taker.takeIfDue()
+  takeIfDue(nowMs: number): boolean {
+    return this.#taker.takeIfDue(nowMs)
+  }
+
+  /** Whether `takeIfDue` would try to start a snapshot. */
+  isReady(nowMs: number): boolean {
+    return this.#taker.isReady(nowMs)
   }
 
   takeSoon(waiting: Waiting): Promise<SnapshotMeta> {
