@@ -21,6 +21,7 @@ import { consoleLog, type Log } from '@coracle/raft-core/log'
 import type { DiskSpace } from '@coracle/storage-file/internal'
 import type { SocketOptions } from './network/sockets.ts'
 import type { Network } from './network/network.ts'
+import type { OpenChannel } from './network/peer-channel.ts'
 import { name as nonEmpty, optional } from './shape.ts'
 import { Warnings } from './warnings.ts'
 
@@ -130,6 +131,13 @@ export interface MemberOptions<Result>
    */
   readonly wrapNetwork?: (network: Network) => Network
   /**
+   * Lets another package exchange one-way messages with its peers. Unlike requests, they use the
+   * open Raft connections.
+   *
+   * @internal
+   */
+  readonly openChannel?: OpenChannel
+  /**
    * Lets another package instrument the node's storage.
    *
    * @internal
@@ -204,6 +212,7 @@ const OWN_OPTIONS: Record<Exclude<keyof MemberOptions<unknown>, keyof NodeOption
   transport: true,
   network: true,
   wrapNetwork: true,
+  openChannel: true,
   wrapStorage: true,
   onWrite: true,
   workerThread: true,

@@ -19,6 +19,7 @@ const ON_MAIN_THREAD = new Set<Name>([
   'signal',
   'space',
   'wrapNetwork',
+  'openChannel',
   'onWrite',
   'workerThread',
 ])

@@ -26,7 +26,7 @@ export async function startInWorker<Result>(
   options: MemberOptions<Result>,
 ): Promise<Member<Result>> {
   const settings = resolveSettings(options)
-  const { stateMachine, signal, wrapNetwork } = options
+  const { stateMachine, signal, wrapNetwork, openChannel } = options
   signal?.throwIfAborted()
   const status = new SharedStatus()
   const health = new SharedValue<Health>()
@@ -53,6 +53,8 @@ export async function startInWorker<Result>(
     serveEvents(worker, options, settings.log)
     serveSpace(worker, space)
     if (wrapNetwork) serveNetwork(worker, requests, heartbeat, wrapNetwork)
+    if (openChannel)
+      worker.serve({ fromPeer: openChannel((message) => worker.notify('toPeer', message)) })
     await worker.call('start', setup, signal)
   } catch (error) {
     detach?.()
@@ -111,6 +113,7 @@ function describe(
       trace: options.trace !== undefined,
       onWrite: options.onWrite !== undefined,
       wrapNetwork: options.wrapNetwork !== undefined,
+      openChannel: options.openChannel !== undefined,
     },
   }
 }

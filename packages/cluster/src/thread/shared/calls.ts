@@ -14,6 +14,7 @@ import type {
 import type { LogEvent } from '@coracle/raft-core/log'
 import type { Health } from '../../health.ts'
 import type { Endpoint } from '../../network/network.ts'
+import type { PeerMessage } from '../../network/peer-channel.ts'
 import type { ClusterOptions, StorageWrite } from '../../options.ts'
 import type { Channel } from './channel.ts'
 import type { SentError } from './errors.ts'
@@ -31,7 +32,10 @@ export interface WorkerSetup {
   readonly syncPoint: string | null | undefined
   /** Flags that indicate which optional callbacks the application provided. */
   readonly has: Readonly<
-    Record<'snapshotBase' | 'needsInitialSnapshot' | 'trace' | 'onWrite' | 'wrapNetwork', boolean>
+    Record<
+      'snapshotBase' | 'needsInitialSnapshot' | 'trace' | 'onWrite' | 'wrapNetwork' | 'openChannel',
+      boolean
+    >
   >
   readonly status: StatusMemory
   readonly health: SharedArrayBuffer
@@ -107,6 +111,7 @@ interface WorkerCalls extends StreamCalls {
   close(none: null): void
   /** `atMs` is the worker's latest heartbeat at the time of the call. */
   requestPeer(request: { address: string; text: string; atMs: number }): string
+  toPeer(message: PeerMessage): void
 }
 
 export interface MainCalls extends StreamCalls {
@@ -136,6 +141,7 @@ export interface MainCalls extends StreamCalls {
   disposeSpace(none: null): void
   attach(endpoint: Omit<Endpoint, 'reply'>): void
   replyToPeer(text: string): string
+  fromPeer(message: PeerMessage): void
   nodeStopped(cause: SentError | null): void
   stopped(cause: SentError | null): void
 }

@@ -17,7 +17,13 @@ import { SharedValue } from '../shared/shared-value.ts'
 import { Streams } from '../shared/streams.ts'
 import { EventQueue } from './event-queue.ts'
 import { ProposalGate } from './proposal-gate.ts'
-import { remoteSpace, restoreBuffers, shareNetwork, timeWrites } from './remote-options.ts'
+import {
+  remoteSpace,
+  restoreBuffers,
+  shareChannel,
+  shareNetwork,
+  timeWrites,
+} from './remote-options.ts'
 import { remoteStateMachine } from './remote-state-machine.ts'
 import { Watchdog } from './watchdog.ts'
 
@@ -86,6 +92,7 @@ export class MemberHost {
         if (has.trace) events.trace(event)
       },
       ...(has.wrapNetwork && { wrapNetwork: (network) => shareNetwork(network, main, now) }),
+      ...(has.openChannel && { openChannel: shareChannel(main) }),
       ...(has.onWrite && {
         wrapStorage: (storage) => timeWrites(storage, now, (write) => events.add(['write', write])),
       }),

@@ -2,10 +2,12 @@
 import { type Storage, wrapStorage } from '@coracle/raft-core'
 import type { DiskSpace } from '@coracle/storage-file/internal'
 import type { Network } from '../../network/network.ts'
+import type { OpenChannel } from '../../network/peer-channel.ts'
 import type { StorageWrite } from '../../options.ts'
 import type { ToMain } from '../shared/calls.ts'
 
 const MAX_PEER_REQUESTS = 256
+const MAX_PEER_MESSAGES = 4_096
 
 /**
  * Notifies the main thread when a Raft log write fails because the disk is full or file descriptors
@@ -57,6 +59,21 @@ export function shareNetwork(network: Network, main: ToMain, now: () => number):
       main.notify('attach', endpoint)
       return port
     },
+  }
+}
+
+/** Connects the peer channel to the main thread. While that is blocked, excess messages are dropped. */
+export function shareChannel(main: ToMain): OpenChannel {
+  let pending = 0
+  const release = (): number => (pending -= 1)
+  return (send) => {
+    main.serve({ toPeer: send })
+    return ({ peer, data }) => {
+      if (pending >= MAX_PEER_MESSAGES) return
+      pending += 1
+      // Without a copy, the whole receive buffer behind the view would be cloned.
+      main.call('fromPeer', { peer, data: new Uint8Array(data) }).then(release, release)
+    }
   }
 }
 
