@@ -311,7 +311,7 @@ test('a member fetches the state from its peers if log replay gives different re
   await a!.commands.add(0)
   run.crash('c')
   expect(await count(await run('c', doubling))).toBe(101)
-  expect(run.logged('code-differs').join()).toContain('different code for add')
+  expect(run.logged('code-differs').join()).toContain('needs a new version')
 })
 
 test('a diverged replica blocks reads during repair and dumps the diverged state to disk', async () => {

@@ -135,7 +135,7 @@ test('a snapshot from the end of a rollout still needs a check before calls reso
   await start('a', original, await snapshot('a'))
   await start('a', original, await snapshot('a'))
   const { divergence } = get('a')
-  expect(divergence.codeDiffers).toBe(false)
+  expect(divergence.holdsCalls).toBe(false)
   expect(divergence.isConfirmed(divergence.suspectIndex)).toBe(false)
 })
 

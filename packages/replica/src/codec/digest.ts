@@ -8,6 +8,11 @@ export function digestOf(bytes: Uint8Array | string): string {
   return shorten(createHash('sha256').update(bytes))
 }
 
+/** Like `digestOf`, but distinguishes lone surrogates, which UTF-8 cannot represent. */
+export function digestOfText(text: string): string {
+  return shorten(createHash('sha256').update(text, 'utf16le'))
+}
+
 /** Incremental version of `digestOf` for chunked input. */
 export function* digestInSlices(chunks: readonly Uint8Array[]): Work<string> {
   const hash = createHash('sha256')

@@ -7,7 +7,7 @@ const NO_PROTOTYPE = Object.create(null) as object
 export class RecordDraft extends Draft {
   get(_: object, key: Key): unknown {
     if (this.written?.has(key)) return this.written.get(key)
-    if (this.#isKept(key))
+    if (this.keeps(key))
       return this.transaction.view((this.base as Record<Key, unknown>)[key], this, key)
     return key === DRAFT ? this : Reflect.get(this.getPrototypeOf() ?? NO_PROTOTYPE, key, this.view)
   }
@@ -37,6 +37,10 @@ export class RecordDraft extends Draft {
     return { value: this.get(target, key), writable: true, enumerable: true, configurable: true }
   }
 
+  keeps(key: Key): boolean {
+    return Object.hasOwn(this.base, key) && this.removed?.has(key) !== true
+  }
+
   applyTo(target: object, convert: Convert): void {
     this.removed?.forEach((key) => Reflect.deleteProperty(target, key as Key))
     this.written?.forEach((value, key) => setOwn(target, key as string, convert(value)))
@@ -46,11 +50,7 @@ export class RecordDraft extends Draft {
     return stepToProperty(String(key))
   }
 
-  #isKept(key: Key): boolean {
-    return Object.hasOwn(this.base, key) && this.removed?.has(key) !== true
-  }
-
   #owns(key: Key): boolean {
-    return this.written?.has(key) === true || this.#isKept(key)
+    return this.written?.has(key) === true || this.keeps(key)
   }
 }

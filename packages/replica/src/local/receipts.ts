@@ -1,6 +1,5 @@
 import type { LogIndex } from '@coracle/raft-core'
 import type { Batch, Call, ChecksumEntry } from '../state/entries.ts'
-import { type Outcome, checksumOutcomes } from '../state/outcome.ts'
 import type { Sessions } from '../state/sessions.ts'
 
 interface Computed {
@@ -20,9 +19,9 @@ export class ResultChecksums {
    */
   readonly #awaited = new Map<LogIndex, Map<number, Computed>>()
 
-  ran({ session, sequence, calls }: Batch, outcomes: readonly Outcome[]): void {
+  ran({ session, sequence, calls }: Batch, sum: number): void {
     const batches = this.#awaited.get(session) ?? new Map<number, Computed>()
-    this.#awaited.set(session, batches.set(sequence, { calls, sum: checksumOutcomes(outcomes) }))
+    this.#awaited.set(session, batches.set(sequence, { calls, sum }))
   }
 
   /**

@@ -29,8 +29,8 @@ export interface ReplayFacts {
    */
   readonly isNondeterministic: boolean
   /**
-   * Whether the replayed state matches the checksum in the Raft log, or null if there is no
-   * up-to-date checksum.
+   * Whether the replayed state matches a fingerprint or the checksum in the Raft log, or null if
+   * there is no up-to-date checksum.
    */
   readonly matchesChecksum: boolean | null
 }

@@ -1,13 +1,16 @@
-import type { Command, LogIndex, NodeId } from '@coracle/raft-core'
+import type { Command, NodeId } from '@coracle/raft-core'
 import { decodeInSlices } from '../codec/decode.ts'
 import type { Work } from '../codec/work.ts'
 import type { Versions } from '../machine.ts'
+import { ReplayedEdits } from '../source-comparison/replayed-edits.ts'
 import { INVALID } from '../state/comparison.ts'
-import type { Batch, Call, Entry, ChecksumEntry, Release, StateChecksum } from '../state/entries.ts'
+import type { Deadlines } from '../state/deadlines.ts'
+import type { Batch, Call, Entry, Release, StateChecksum } from '../state/entries.ts'
 import { Interpreter, type Replicated } from '../state/interpreter.ts'
 import { type Outcome, checksumOutcomes } from '../state/outcome.ts'
-import { listLacking, listPresent, type Session, sessionOf } from '../state/sessions.ts'
+import { listLacking, type Session, sessionOf } from '../state/sessions.ts'
 import { type ReplayFacts, type Finding, classifyReplay } from './replay-rules.ts'
+import { TimerHistory } from './timer-history.ts'
 
 /**
  * Matches source code that reads the system clock. Also matches `new Date` without parentheses,
@@ -18,8 +21,18 @@ const READS_CLOCK = /\bDate\.now\b|\bDate\(\)|\bnew Date\b(?!\()/
 /** Information collected during log replay to detect divergence. */
 type CollectedFacts = {
   -readonly [
-    Name in Exclude<keyof ReplayFacts, 'wasThawed' | 'isNondeterministic'>
+    Name in Exclude<
+      keyof ReplayFacts,
+      'wasThawed' | 'isNondeterministic' | 'edited' | 'wasAcknowledged'
+    >
   ]: ReplayFacts[Name]
+}
+
+/** The means to verify the state at the end of a replay. */
+interface Evidence {
+  /** Whether a fingerprint or a consistency check in the log confirms the state. */
+  readonly isVerified: boolean
+  readonly computeDigest: (timers: Deadlines) => string | null
 }
 
 /** The snapshot from which a replay begins. */
@@ -40,8 +53,6 @@ export class ReplayVerifier {
   readonly #facts: CollectedFacts = {
     missing: null,
     differing: null,
-    edited: new Set(),
-    wasAcknowledged: false,
     wasClosed: false,
     membersDisagreed: false,
     wasTransferred: false,
@@ -54,8 +65,8 @@ export class ReplayVerifier {
   readonly #functions = new Set<unknown>()
   /** Running checksum of all replayed command results. */
   #sum = 0
-  /** IDs of the replayed batches that contain a changed command. */
-  readonly #editedBatches = new Set<string>()
+  readonly #edits: ReplayedEdits
+  readonly #timers = new TimerHistory()
   #stateChecksum: StateChecksum | null = null
   readonly #registered = new Set<NodeId>()
 
@@ -63,18 +74,23 @@ export class ReplayVerifier {
     this.#versions = versions
     this.#release = release
     this.#snapshot = snapshot
+    this.#edits = new ReplayedEdits(release)
   }
 
   /** Whether replay has shown no sign of divergence so far. */
   get isConsistent(): boolean {
-    const { edited, missing, differing, wasTransferred } = this.#facts
-    return edited.size === 0 && missing === null && differing === null && !wasTransferred
+    const { missing, differing, wasTransferred } = this.#facts
+    return this.#edits.names.size === 0 && missing === null && differing === null && !wasTransferred
+  }
+
+  beforeTick(replicated: Replicated): void {
+    this.#timers.beforeTick(replicated)
   }
 
   applied(command: Command, entry: Entry): void {
     this.#commands.push(command)
     if (entry.type === 'register') this.#registered.add(entry.member)
-    if (entry.type === 'batch' || entry.type === 'receipt') this.#recordChecksums(entry)
+    if (entry.type === 'batch' || entry.type === 'receipt') this.#edits.acknowledged(entry)
     if (entry.type === 'receipt') this.#stateChecksum = entry.seal ?? this.#stateChecksum
     this.#facts.wasInvalid ||=
       (entry.type === 'report' ? entry : this.#stateChecksum)?.digest === INVALID
@@ -87,33 +103,22 @@ export class ReplayVerifier {
     const { format, version, sessions } = replicated
     this.#sum = addOutcomes(this.#sum, outcomes)
     for (const name of new Set(batch.calls.map(([each]) => each))) {
-      const findSource = (release: Release | undefined): string | undefined =>
-        release?.code.get(version)?.commands.get(name)
       const wasRun =
         format === 1
           ? caller.version === version
           : listLacking(sessions, version, name).length === 0
-      if (wasRun && findSource(this.#release) === undefined) this.#facts.missing ??= name
+      const isDefined = this.#release.code.get(version)?.commands.has(name) === true
+      if (wasRun && !isDefined) this.#facts.missing ??= name
       if (!wasRun || format === 1) continue
       this.#functions.add(this.#versions.get(version).commands[name])
-      const source = findSource(caller.release)
-      if (source !== findSource(this.#release)) {
-        this.#facts.edited.add(name)
-        this.#editedBatches.add(formatBatchId(batch.session, batch.sequence))
-      }
-      for (const { release } of listPresent(sessions))
-        this.#facts.membersDisagreed ||= findSource(release) !== source
+      this.#edits.ran(name, batch, caller, replicated)
       this.#facts.isOtherEngine ||= caller.release?.engine !== this.#release.engine
     }
   }
 
-  fired({ format, version, sessions }: Replicated): void {
-    this.#functions.add(Reflect.get(this.#versions.get(version), 'onTimer'))
-    const own = this.#release.code.get(version)?.onTimer
-    const known = listPresent(sessions).map(({ release }) => release?.code.get(version)?.onTimer)
-    if (format === 1 || known.includes(own)) return
-    this.#facts.edited.add('onTimer')
-    this.#facts.membersDisagreed ||= new Set(known).size > 1
+  fired(replicated: Replicated): void {
+    this.#functions.add(Reflect.get(this.#versions.get(replicated.version), 'onTimer'))
+    this.#edits.fired(replicated)
   }
 
   /** Records calls whose replayed results differ from their original results. */
@@ -126,29 +131,37 @@ export class ReplayVerifier {
    * because hashing the state is expensive. Must be called before this process's `register` entry
    * is applied.
    */
-  reachedEnd(member: NodeId, replicated: Replicated, computeDigest: () => string | null): void {
-    const { changeIndex, sessions } = replicated
+  reachedEnd(member: NodeId, replicated: Replicated, evidence: Evidence): void {
+    const { sessions } = replicated
     // Detect a clean shutdown from either the shutdown snapshot or the `absence` log entry. One of
     // the two may be missing, because the snapshot is skipped for an unchanged state and the entry
     // requires a quorum.
     this.#facts.wasClosed =
       (this.#snapshot?.isFinal === true && !this.#registered.has(member)) ||
       sessionOf(sessions, member)?.absence !== undefined
-    const seal = this.#stateChecksum
-    const isCurrent = seal?.changeIndex === changeIndex && seal.digest !== INVALID
-    this.#facts.matchesChecksum = isCurrent ? computeDigest() === seal.digest : null
+    this.#facts.matchesChecksum = evidence.isVerified || this.#matchesSeal(replicated, evidence)
   }
 
   *conclude({ wasThawed }: Replicated): Work<Finding | null> {
     const isNondeterministic = this.#facts.differing !== null && (yield* this.#isNondeterministic())
-    return classifyReplay({ ...this.#facts, wasThawed: wasThawed === true, isNondeterministic })
+    return classifyReplay({
+      ...this.#facts,
+      edited: this.#edits.names,
+      wasAcknowledged: this.#edits.wasAcknowledged,
+      membersDisagreed: this.#facts.membersDisagreed || this.#edits.membersDisagreed,
+      wasThawed: wasThawed === true,
+      isNondeterministic,
+    })
   }
 
-  #recordChecksums({ session, receipts = [] }: Batch | ChecksumEntry): void {
-    for (let at = 0; at < receipts.length; at += 2)
-      this.#facts.wasAcknowledged ||= this.#editedBatches.has(
-        formatBatchId(session, receipts[at] as number),
-      )
+  #matchesSeal(replicated: Replicated, { computeDigest }: Evidence): boolean | null {
+    const seal = this.#stateChecksum
+    if (seal?.changeIndex !== replicated.changeIndex || seal.digest === INVALID) return null
+    // If no user code ran, the state is the snapshot's, whose earlier timers are unknown.
+    if (this.#functions.size === 0) return null
+    for (const timers of this.#timers.list(replicated))
+      if (computeDigest(timers) === seal.digest) return true
+    return false
   }
 
   /**
@@ -172,10 +185,6 @@ export class ReplayVerifier {
     }
     return sum !== this.#sum
   }
-}
-
-function formatBatchId(session: LogIndex, sequence: number): string {
-  return `${session}/${sequence}`
 }
 
 function addOutcomes(sum: number, outcomes: readonly Outcome[]): number {

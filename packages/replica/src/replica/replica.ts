@@ -36,7 +36,7 @@ export interface Replica<State, Own = CommandsIn<State>> extends Omit<
 > {
   /**
    * The state machine's commands. A call resolves with a copy of the result once the command is
-   * committed and applied locally. The command is applied exactly once if the call resolves, and at
+   * committed, and a majority has computed the same results and changes. The command is applied exactly once if the call resolves, and at
    * most once otherwise. Concurrent calls may be applied in any order.
    *
    * Operational failures reject with a {@link ReplicaError}. If the argument is unencodable,

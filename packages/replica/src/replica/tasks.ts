@@ -1,4 +1,4 @@
-import { type Applied, RaftError, type RaftNode, type Waiting } from '@coracle/raft-core'
+import { type Applied, type Peer, RaftError, type RaftNode, type Waiting } from '@coracle/raft-core'
 import { encode } from '../codec/encode.ts'
 import type { LocalResult, LocalState } from '../local/local-state.ts'
 import type { Settings } from '../options.ts'
@@ -54,6 +54,18 @@ export function propose(
   { signal }: Waiting = {},
 ): Promise<Applied<LocalResult>> {
   return node.propose(encode(entry, 'entry'), signal && { signal })
+}
+
+/**
+ * A `catch` handler that ignores a `RaftError` and rethrows any other error. Use it for operations
+ * that will be retried later.
+ */
+export function ignoreRaftError(error: unknown): void {
+  if (!(error instanceof RaftError)) throw error
+}
+
+export function formatPeers(peers: readonly Peer[]): string {
+  return peers.map(({ id, address }) => `${address} (${id})`).join(', ')
 }
 
 /** Describes why a call or read timed out. */
