@@ -38,6 +38,8 @@ export class Host<Running extends AnyReplica = AnyReplica> extends SimulatedHost
   id: NodeId = ''
   /** If true, `start()` does nothing, so the host stays down. */
   isDisabled = false
+  /** Whether the last process shut down cleanly, so that the next one replays no commands. */
+  wasClosed = false
   readonly #deps: Dependencies<Running>
 
   constructor(world: World, address: string, deps: Dependencies<Running>) {
@@ -83,6 +85,7 @@ export class Host<Running extends AnyReplica = AnyReplica> extends SimulatedHost
     const { plan, clock, random } = world
     const skewMs = random.whole(-1e6, 1e6)
     const { name, machine, options } = program.launch(this)
+    this.wasClosed = false
     world.record('event: start', `${address} with ${name}`)
     const replica = await startReplica(machine, {
       ...plan.options,
@@ -113,6 +116,7 @@ export class Host<Running extends AnyReplica = AnyReplica> extends SimulatedHost
     const { program } = this.#deps
     const code = cause !== null && 'code' in cause ? String(cause.code) : 'closed'
     world.record(`ending: replica ${code}`, `${this.address} ${cause?.message ?? ''}`)
+    this.wasClosed = cause === null
     if (code === 'REMOVED') this.wipe()
     else if (cause !== null && !program.stopped(this, code, wasReady))
       world.violated('no unexpected stop', `${this.address} stopped: ${String(cause)}`)

@@ -36,6 +36,8 @@ export class BuggyRollout implements Program<BankReplica> {
   readonly #deployed = new Set<string>()
   /** Addresses of the hosts that still failed to start after the bug fix was fully rolled out. */
   readonly #rejectingFix = new Set<string>()
+  /** The release that each host last started. */
+  readonly #launched = new Map<string, Mistake | null>()
   #hasFailedStart = false
 
   constructor(world: World, mistake: Mistake, crashProbability = 0.6) {
@@ -60,8 +62,11 @@ export class BuggyRollout implements Program<BankReplica> {
     await this.#payers.finish()
   }
 
-  launch({ address }: Host<BankReplica>): ReturnType<Program<BankReplica>['launch']> {
+  launch({ address, wasClosed }: Host<BankReplica>): ReturnType<Program<BankReplica>['launch']> {
     const mistake = this.#deployed.has(address) ? this.#mistake : null
+    if (!wasClosed && this.#launched.get(address) !== mistake)
+      this.#payers.replaysWithOtherCode(address)
+    this.#launched.set(address, mistake)
     const options = { maxResultBytes: 256, ...(mistake === 'full state' && { maxStateBytes: 1 }) }
     // Atomic commands prevent these two bugs, so only the opt-out exercises the recovery from them.
     const atomic = this.#mistake !== 'invalid value' && this.#mistake !== 'frozen constant'
