@@ -153,6 +153,14 @@ export const FEATURES: Readonly<Record<string, Feature>> = {
   'small: put with a ttl': small((kv, at) =>
     kv.put(keyOf(at % 100, 'expiring/'), VALUE, { ttl: 3_600 }),
   ),
+  'small: get that refreshes a ttl': async (caller) => {
+    const keys = 1_000
+    const login = (at: number): string => keyOf(at % keys, 'logins/')
+    const refresh = await small((kv, at) => kv.get(login(at), { ttl: 3_600 }))(caller)
+    // Each key's first refresh is a write, and its later ones only read.
+    await repeat(keys, SMALL_IN_FLIGHT, (at) => caller.kv.put(login(at), VALUE, { ttl: 1_800 }))
+    return refresh
+  },
   'small: add': small((kv, at) => kv.add(keyOf(at % 100, 'counters/'), 1)),
   'small: add with a request key': small((kv, at) => {
     const request = keyOf(at, 'requests/')
