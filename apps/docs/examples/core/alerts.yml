@@ -33,6 +33,9 @@ groups:
         for: 5m
       - alert: StoreCorrupted # Replace this member.
         expr: coracle_kv_corrupted == 1
+      - alert: ManyLeases # At a million, locks and writes with a ttl fail.
+        expr: coracle_kv_leases > 500000
+        for: 10m
       - alert: QuotaNearlyFull # Writes will fail with NO_SPACE.
         expr: coracle_kv_size_bytes / (coracle_kv_quota_bytes > 0) > 0.8
         for: 10m

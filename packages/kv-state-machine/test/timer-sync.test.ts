@@ -1,0 +1,300 @@
+/** The deadlines of keys with a `ttl` in restarts, outages and restores. */
+import { virtualWorld } from '@coracle/test-clock'
+import { memoryDisk } from '@coracle/storage-memory'
+import { describe, expect, test } from 'vitest'
+import { encodeCommand, restoreKvStore } from '../src/index.ts'
+import {
+  expiryOf,
+  sharedLeaseId,
+  syncRequestId,
+  syncRequestOf,
+} from '../src/lease/shared-lease-id.ts'
+import { HOUR_MS, RestartingCluster } from './restarting-cluster.ts'
+
+/** Each checkpoint rounds up to a second, and the deletion needs a check. */
+const LATE_MS = 3_500
+
+/** Writes a key through `id`, and returns its deadline by the true time. */
+async function write(cluster: RestartingCluster, id: string, ttl = 60): Promise<number> {
+  await cluster.at(id).put('key', '', { ttl })
+  const { expiresAt } = (await cluster.at(id).get('key'))!
+  await cluster.sleep(100)
+  return expiresAt! - (cluster.clockErrorMs[id] ?? 0)
+}
+
+async function expectDeletion(cluster: RestartingCluster, dueAt: number): Promise<void> {
+  const lateMs = (await cluster.deletionOf('a', 'key')) - dueAt
+  expect(lateMs).toBeGreaterThanOrEqual(0)
+  expect(lateMs).toBeLessThan(LATE_MS)
+}
+
+async function restart(cluster: RestartingCluster, ids: string, downMs = 8_000): Promise<void> {
+  await cluster.stop(ids)
+  await cluster.sleep(downMs)
+  await cluster.start(ids)
+  await cluster.at(ids.charAt(0)).get('key')
+}
+
+function requestsAt(cluster: RestartingCluster, id: string): unknown[] {
+  return cluster
+    .stateMachine(id)
+    .leases()
+    .flatMap((lease) => syncRequestOf(lease.id) ?? [])
+}
+
+test('the layout of the lease IDs is stable, because they are stored', () => {
+  const time = 0x1a2b3c4d5e
+  expect(BigInt.asUintN(64, sharedLeaseId(time - 0.5, 0x401n))).toBe(0xe17068acf1357801n)
+  expect(BigInt.asUintN(64, syncRequestId({ expiresAt: time, voter: 2 }))).toBe(0xe18068acf1357802n)
+  expect(expiryOf(sharedLeaseId(time, 1_023n))).toBe(time)
+  for (const invalid of [NaN, 0, 2 ** 42]) {
+    expect(BigInt.asUintN(64, sharedLeaseId(invalid, 5n))).toBe(0xe160000000000005n)
+    expect(syncRequestOf(syncRequestId({ expiresAt: invalid, voter: 2 }))?.voter).toBeNull()
+  }
+})
+
+describe('a restarted member takes the remaining times from a running one', () => {
+  test.each([
+    ['correct clocks', {}, {}],
+    ["the writer's clock behind", { a: -HOUR_MS }, {}],
+    ["the writer's clock ahead", { a: HOUR_MS }, {}],
+    ["the writer's clock corrected at its restart", { a: -HOUR_MS }, { a: 0 }],
+    ['a clock that is ahead after its restart', {}, { c: HOUR_MS }],
+  ])('in a rolling restart with %s', async (_, before, after) => {
+    const cluster = await RestartingCluster.of('abc')
+    Object.assign(cluster.clockErrorMs, before)
+    const dueAt = await write(cluster, 'a')
+    Object.assign(cluster.clockErrorMs, after)
+    for (const id of 'cba') {
+      await restart(cluster, id)
+      await cluster.lead(id)
+    }
+    expect(requestsAt(cluster, 'a')).toEqual([])
+    await expectDeletion(cluster, dueAt)
+  })
+
+  test('for a key that was written while it was down', async () => {
+    const cluster = await RestartingCluster.of('abc')
+    await cluster.stop('c')
+    const dueAt = await write(cluster, 'a')
+    await restart(cluster, 'c', 40_000)
+    await cluster.lead('c')
+    await expectDeletion(cluster, dueAt)
+  })
+
+  test('for a key that it receives in a snapshot', async () => {
+    const cluster = await RestartingCluster.of('abc', { keepEntries: 0 })
+    await cluster.stop('c')
+    const dueAt = await write(cluster, 'a')
+    await cluster.at('a').node.snapshot()
+    await restart(cluster, 'c', 25_000)
+    await cluster.lead('c')
+    await expectDeletion(cluster, dueAt)
+  })
+
+  test("even if a majority restarts, and the writer's clock was behind", async () => {
+    const cluster = await RestartingCluster.of('abc')
+    cluster.clockErrorMs['c'] = -HOUR_MS
+    const dueAt = await write(cluster, 'c')
+    // The running member responds later than the other two have sent their requests.
+    await cluster.stop('ab')
+    cluster.network.partition(['c'], ['a', 'b'])
+    await cluster.start('ab')
+    await cluster.at('a').node.read()
+    await cluster.sleep(400)
+    expect(requestsAt(cluster, 'a')).toHaveLength(2)
+    cluster.network.heal()
+    await expectDeletion(cluster, dueAt)
+  })
+
+  test('for more leases than one checkpoint command has', async () => {
+    const cluster = await RestartingCluster.of('abc')
+    const grants = Array.from({ length: 1_100 }, (_, at) => {
+      const request = { id: sharedLeaseId(cluster.now() + 900_000 + at, 0n), ttl: 900 }
+      return cluster.at('a').node.propose(encodeCommand({ type: 'lease-grant', request }))
+    })
+    await Promise.all(grants)
+    await restart(cluster, 'c', 5_000)
+    const leases = cluster.stateMachine('c').leases()
+    expect(leases.filter(({ remainingTtl }) => remainingTtl <= 896)).toHaveLength(1_100)
+  })
+
+  test('and sends no request if the store has no expiring key', async () => {
+    const cluster = await RestartingCluster.of('abc')
+    await cluster.at('a').leases.grant(600)
+    const index = await cluster.at('a').node.read()
+    await restart(cluster, 'c', 100)
+    await cluster.sleep(2_000)
+    expect(await cluster.at('a').node.read()).toBe(index)
+  })
+})
+
+describe('after an outage of all members, the wall clocks count', () => {
+  test.each([
+    ['a', 'a', {}],
+    ['ab', 'ab', {}],
+    ['abc', 'abc', {}],
+    ['abc', 'ab', {}],
+    ['abc', 'abc', { b: HOUR_MS }],
+    ['abc', 'abc', { b: -HOUR_MS }],
+    ['abc', 'ab', { b: HOUR_MS }],
+    ['abcd', 'abcd', { a: HOUR_MS, b: HOUR_MS }],
+    ['abcde', 'abcde', { a: HOUR_MS, b: HOUR_MS }],
+  ])('of %s, %s return with the clock errors %o', async (ids, returning, errors) => {
+    const cluster = await RestartingCluster.of(ids)
+    const dueAt = await write(cluster, 'a')
+    await cluster.outage(40_000)
+    Object.assign(cluster.clockErrorMs, errors)
+    await cluster.start(returning)
+    await expectDeletion(cluster, dueAt)
+  })
+
+  test('the requests from before a second outage do not count', async () => {
+    const cluster = await RestartingCluster.of('abc')
+    await write(cluster, 'a')
+    await cluster.outage(0)
+    await cluster.start('ab')
+    while (requestsAt(cluster, 'a').length + requestsAt(cluster, 'b').length < 4)
+      await cluster.sleep(50)
+    await cluster.outage(HOUR_MS)
+    await cluster.start('ac')
+    // Only a's request is new, and b's old one would complete a majority.
+    const stopDropping = cluster.network.intercept((message) =>
+      message.from === 'c' && message.type === 'propose' ? null : message,
+    )
+    await cluster.lead('a')
+    await cluster.sleep(1_500)
+    stopDropping()
+    await cluster.sleep(3_000)
+    expect(await cluster.at('a').get('key')).toBeNull()
+  })
+
+  test('an old backup has no expired key', async () => {
+    const cluster = await RestartingCluster.of('a')
+    await write(cluster, 'a')
+    await cluster.at('a').put('later', '', { ttl: 7_200 })
+    const chunks = []
+    for await (const chunk of cluster.at('a').backup()) chunks.push(Buffer.from(chunk))
+    await cluster.outage(HOUR_MS)
+    const disk = memoryDisk()
+    cluster.disks.set('a', disk)
+    const environment = { ...virtualWorld().environment, timeOfDay: () => cluster.now() }
+    const storage = disk.open()
+    await restoreKvStore(storage, Buffer.concat(chunks), { id: 'a', address: 'a', environment })
+    await storage.close()
+    await cluster.start('a')
+    const { pairs } = await cluster.at('a').range({ prefix: '' })
+    expect(pairs.map(({ keyText }) => keyText)).toEqual(['later'])
+  })
+})
+
+describe('no call sees a key that expired during an outage', () => {
+  async function firstCalls(cluster: RestartingCluster, id: string): Promise<unknown[]> {
+    const kv = cluster.at(id)
+    const calls = [
+      kv.get('key'),
+      kv.get('key', { ttl: 60 }),
+      kv.range({ prefix: 'key' }).then(({ count }) => count),
+      kv.txn({ compare: [{ key: 'key', value: '' }] }).then(({ succeeded }) => succeeded),
+      kv.add(`counters/${id}`, 1).then(({ value }) => value),
+    ]
+    return await Promise.all(calls)
+  }
+  const NOT_SEEN = [null, null, 0, false, 1]
+
+  async function prepare(ids: string, options = {}): Promise<RestartingCluster> {
+    const cluster = await RestartingCluster.of(ids, options)
+    for (const id of ids) await cluster.at('a').add(`counters/${id}`, 1, { ttl: 20 })
+    await write(cluster, 'a', 20)
+    return cluster
+  }
+
+  test.each(['a', 'abc'])('on the restarted members %s', async (ids) => {
+    const cluster = await prepare(ids)
+    await cluster.outage(HOUR_MS)
+    await cluster.start(ids)
+    for (const seen of await Promise.all(Array.from(ids, (id) => firstCalls(cluster, id))))
+      expect(seen).toEqual(NOT_SEEN)
+  })
+
+  test('on a member that kept running without a quorum', async () => {
+    const cluster = await prepare('abc')
+    await cluster.stop('bc')
+    await cluster.sleep(40_000)
+    const calls = firstCalls(cluster, 'a')
+    await cluster.start('b')
+    expect(await calls).toEqual(NOT_SEEN)
+  })
+
+  test('a put stays behind a waiting addition, and a stale read does not wait', async () => {
+    const cluster = await prepare('abc')
+    await cluster.outage(HOUR_MS)
+    await cluster.start('a')
+    const kv = cluster.at('a')
+    const writes = Promise.all([kv.add('n', 1), kv.put('n', '10')])
+    expect(await kv.get('key', { consistency: { maxLagMs: Infinity } })).not.toBeNull()
+    await cluster.start('bc')
+    await writes
+    expect((await kv.get('n'))?.text).toBe('10')
+  })
+
+  test('a waiting write fails without effect at its timeout, or at an abort', async () => {
+    const cluster = await prepare('abc')
+    await cluster.outage(HOUR_MS)
+    await cluster.start('a')
+    const kv = cluster.at('a')
+    const abort = new AbortController()
+    const aborted = kv.add('n', 1, { signal: abort.signal })
+    abort.abort(new SyntaxError())
+    await expect(aborted).rejects.toThrow(SyntaxError)
+    await expect(kv.add('n', 1)).rejects.toMatchObject({
+      code: 'PROPOSAL_DROPPED',
+      message: expect.stringContaining('there is no leader'),
+    })
+    await cluster.start('bc')
+    expect((await kv.add('n', 1)).value).toBe(1)
+  })
+
+  test('a waiting read fails if its node stops first', async () => {
+    const cluster = await prepare('abc')
+    await cluster.outage(HOUR_MS)
+    await cluster.start('ab')
+    const kv = cluster.at('a')
+    await kv.node.read()
+    const reading = kv.get('key').catch((error: unknown) => error)
+    await cluster.sleep(100)
+    await kv.node.close()
+    expect(await reading).toMatchObject({ code: 'STOPPED' })
+  })
+
+  test('reads are served if the member cannot write', async () => {
+    const cluster = await prepare('abc')
+    await cluster.stop('c')
+    // The request is never committed, as under a leader that cannot write.
+    cluster.network.intercept((message) => (message.type === 'propose' ? null : message))
+    await cluster.start('c')
+    expect(await cluster.at('c').get('key')).not.toBeNull()
+  })
+
+  test("a store without expiring keys does not delay a follower's first transaction", async () => {
+    const cluster = await RestartingCluster.of('abc')
+    await cluster.at('a').put('key', '')
+    await restart(cluster, 'b', 100)
+    await cluster.sleep(10_000)
+    const sent: string[] = []
+    cluster.network.intercept((message) => (sent.push(message.type), message))
+    await cluster.at('b').add('n', 1)
+    expect(sent).toContain('propose')
+    expect(sent).not.toContain('read-index')
+  })
+})
+
+test('leader changes do not extend a key', async () => {
+  const cluster = await RestartingCluster.of('abc')
+  const dueAt = await write(cluster, 'a', 20)
+  for (const id of 'bcabcabcabca') {
+    await cluster.lead(id)
+    await cluster.sleep(500)
+  }
+  expect((await cluster.deletionOf('a', 'key')) - dueAt).toBeLessThan(600)
+})
