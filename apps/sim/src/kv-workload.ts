@@ -14,7 +14,7 @@ import {
 import type { Command, LogIndex, StateMachine } from '@coracle/raft-core'
 import type { TestedMachine, Workload } from '@coracle/simulator'
 import { drawKeyValue } from '@coracle/simulator/internal'
-import { type KvInput, kvModel, type KvOutput } from './kv-model.ts'
+import { type KeyLease, type KvInput, kvModel, type KvOutput } from './kv-model.ts'
 
 const encoder = new TextEncoder()
 const decoder = new TextDecoder()
@@ -34,7 +34,7 @@ const COMPACT_EVERY = 16
 const JUMP_EVERY = 37
 
 /**
- * Creates a workload that runs puts, additions, deletes, expiries, transactions and reads against the
+ * Creates a workload that runs puts, additions, deletes, refreshes, expiries, transactions and reads against the
  * key-value store. The first byte of each command is the lease to grant before it, or 0.
  */
 export function kvWorkload(): Workload<KvInput, KvOutput> {
@@ -52,7 +52,8 @@ export function kvWorkload(): Workload<KvInput, KvOutput> {
       if (input.type === 'get') return input
       const { key } = input
       const expires = random.chance(0.5)
-      if (random.chance(0.1)) return { type: 'expire', key }
+      if (random.chance(0.1)) return { type: 'expire', key, lease: random.pick([1, 2] as const) }
+      if (random.chance(0.1)) return { type: 'refresh', key, lease: random.pick([1, 2] as const) }
       // The store cannot append, so it adds instead.
       if (input.type === 'append' || random.chance(0.2)) {
         const [by, isInTxn] = [random.pick([1, -1]) * number, random.chance(0.5)]
@@ -64,7 +65,8 @@ export function kvWorkload(): Workload<KvInput, KvOutput> {
     },
     isRead: ({ type }) => type === 'get',
     encode(input) {
-      const lease = 'expires' in input && input.expires ? leaseOf(input.key) : 0n
+      const first = 'expires' in input && input.expires ? leaseOf(input.key, 1) : 0n
+      const lease = input.type === 'refresh' ? leaseOf(input.key, input.lease) : first
       return Buffer.concat([Uint8Array.of(Number(lease)), encodeCommand(toCommand(input, lease))])
     },
     model: kvModel(),
@@ -118,9 +120,9 @@ function lastOutputOf(results: readonly KvResult[]): KvOutput {
   return outputOf(results.at(-1) as KvResult)
 }
 
-/** Each of the keys `k1`, `k2` and so on has its own lease, so that the model can check them separately. */
-function leaseOf(key: string): bigint {
-  return BigInt(key.slice(1))
+/** Each of the keys `k1`, `k2` and so on has its own leases, so that the model can check them separately. */
+function leaseOf(key: string, lease: KeyLease): bigint {
+  return BigInt(2 * Number(key.slice(1)) + lease)
 }
 
 function toCommand(input: KvInput, lease: bigint): CommandInit {
@@ -139,7 +141,18 @@ function toCommand(input: KvInput, lease: bigint): CommandInit {
       return { type: 'txn', request: { compare: [], success: [add, read], failure: [] } }
     }
     case 'expire':
-      return { type: 'lease-revoke', request: { id: leaseOf(input.key), renewal: 0 } }
+      return { type: 'lease-revoke', request: { id: leaseOf(input.key, input.lease), renewal: 0 } }
+    case 'refresh': {
+      // The store sends this command for `get` with a `ttl`.
+      const target = {
+        type: 'lease',
+        value: leaseOf(input.key, input.lease === 1 ? 2 : 1),
+      } as const
+      const request = { key, value: new Uint8Array(0), lease, ignoreValue: true }
+      const success = [{ type: 'put', request } as const, read]
+      const compare = [{ key, operator: 'equal', target }] as const
+      return { type: 'txn', request: { compare, success, failure: [read] } }
+    }
     case 'delete':
       return { type: 'delete-range', request: { key, prevKv: true } }
     case 'get':

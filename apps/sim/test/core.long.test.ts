@@ -12,6 +12,7 @@ test(
       'clients',
       'different lists',
       'backups',
+      'expiry',
       'overload',
       'wipes',
     ])

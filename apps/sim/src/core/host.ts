@@ -19,9 +19,11 @@ const ELECTION_TICKS = 10
 export type Configuration = Partial<
   Pick<
     StartKvStoreOptions,
-    'membership' | 'contacts' | 'address' | 'stateMachine' | 'autoCompaction'
+    'membership' | 'contacts' | 'address' | 'stateMachine' | 'autoCompaction' | 'handOver'
   >
 > & {
+  /** The host's wall clock. Default: none. */
+  readonly timeOfDay?: () => number
   /** Whether the storage records its owner. Default: true. */
   readonly storesOwner?: boolean
   /** Whether to use the in-memory state machine. Default: false. */
@@ -43,6 +45,8 @@ export class Host extends SimulatedHost<RunningKvStore, World> {
   mayBeRejected = false
   isRejected = false
   #configuration: Configuration = {}
+  /** The store that `close` was last called for. */
+  #closed: RunningKvStore | null = null
 
   constructor(world: World, id: NodeId) {
     super(world, `${id}:1`)
@@ -73,6 +77,13 @@ export class Host extends SimulatedHost<RunningKvStore, World> {
     return writes
   }
 
+  /** Closes the store gracefully, and exits. */
+  async close(): Promise<void> {
+    this.#closed = this.kv
+    await this.kv?.close()
+    this.crash()
+  }
+
   /** Starts a new process with the previous configuration, unless the host is up. */
   resume(): void {
     if (!this.isUp) this.startInBackground(this.#configuration)
@@ -95,7 +106,9 @@ export class Host extends SimulatedHost<RunningKvStore, World> {
           const kv = await this.#startStore(process, configuration)
           ready(kv)
           resolve(kv)
-          return await kv.node.stopped
+          const cause = await kv.node.stopped
+          // `close` ends the process.
+          return this.#closed === kv && cause === null ? await new Promise(() => {}) : cause
         },
         exited: (cause, wasReady) => {
           if (!wasReady) reject(cause)
@@ -121,6 +134,7 @@ export class Host extends SimulatedHost<RunningKvStore, World> {
       hasMemoryStorage,
       onCreate,
       onStart,
+      timeOfDay,
       ...configuration
     }: Configuration,
   ): Promise<RunningKvStore> {
@@ -136,7 +150,7 @@ export class Host extends SimulatedHost<RunningKvStore, World> {
       storage: hasMemoryStorage ? memoryStorage() : this.openStorage(storesOwner),
       transport: process.transport(this.id),
       stateMachine,
-      environment: process.environment,
+      environment: { ...process.environment, ...(timeOfDay && { timeOfDay }) },
       tickMs: world.timing.electionMs / ELECTION_TICKS,
       electionTicks: ELECTION_TICKS,
       snapshotEntries: world.plan.snapshotEntries,
