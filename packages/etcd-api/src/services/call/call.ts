@@ -9,6 +9,8 @@ import type { EtcdError } from '../../protocol/errors.ts'
 export interface Cancellable {
   /** Whether the client has stopped waiting for the response. */
   readonly cancelled: boolean
+  /** Whether to drop a request that is not sent yet. Unlike `cancelled`, it still awaits the result of one that is. */
+  readonly isWithdrawn?: boolean
   /**
    * The size of the call's latest request as it was received. It counts towards `maxPendingBytes`
    * while the call waits for other members.

@@ -125,7 +125,7 @@ class Pending implements PendingRequests {
         slot: this.#waiting.length,
       }
       this.#waiting.push(request)
-      send(() => !call.cancelled && request.slot >= 0).then(
+      send(() => !call.cancelled && !call.isWithdrawn && request.slot >= 0).then(
         (answer) => {
           this.#end(request, bytes)
           return resolve(answer)

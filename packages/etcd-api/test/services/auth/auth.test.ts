@@ -208,9 +208,9 @@ describe('a simple token', () => {
     expect(await outcomeOf(put(tokens.ann))).toEqual(BAD_TOKEN)
   })
 
-  test.each([false, true])(
-    'a Lock call that outlasts its token leaves only a shared key (%s)',
-    async (isShared) => {
+  test.each([0, 2])(
+    'a Lock call that outlasts its token leaves its key only for a retry (lease %i)',
+    async (lease) => {
       const time = stagedTime()
       const environment = { ...systemAuthEnvironment(), timeOfDay: () => time.now() }
       const { tokens, stateMachine } = await start({
@@ -222,19 +222,16 @@ describe('a simple token', () => {
       const countKeys = () => stateMachine.range({ key: text('k/'), rangeEnd: text('k0') })
       for (const ID of [1, 2]) await call('Lease/LeaseGrant', { ID, TTL: 600 }, tokens.root)
       const held = await call('Lock/Lock', { name: text('k'), lease: 1 }, tokens.root)
-      const waiting = outcomeOf(call('Lock/Lock', { name: text('k'), lease: 2 }, tokens.ann))
+      const waiting = outcomeOf(call('Lock/Lock', { name: text('k'), lease }, tokens.ann))
       await expect.poll(countKeys).toMatchObject({ count: 2 })
-      const { revision } = stateMachine
-      const sharing = isShared && call('Lock/Lock', { name: text('k'), lease: 2 }, tokens.root)
-      await expect.poll(() => stateMachine.revision).toBe(revision + Number(isShared))
       for (const _ of [1, 2]) {
         await put(tokens.root)
         time.advance(900)
       }
       await call('Lock/Unlock', { key: text(String(held['key'])) }, tokens.root)
       expect(await waiting).toEqual(BAD_TOKEN)
-      await sharing
-      expect(countKeys()).toMatchObject({ count: Number(isShared) })
+      expect(countKeys()).toMatchObject({ count: lease === 0 ? 0 : 1 })
+      await call('Lock/Lock', { name: text('k'), lease }, tokens.root)
     },
   )
 
