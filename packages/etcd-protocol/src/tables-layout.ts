@@ -21,6 +21,8 @@ export class TablesLayout {
    */
   readonly sessions: string
   readonly locks: string
+  /** Prefix for the keys in which processes publish their wall-clock time. */
+  readonly clocks: string
   /**
    * Prefix for reservation keys. A slow transaction reserves the data that it reads, so that other
    * transactions do not modify the data before it commits.
@@ -36,6 +38,7 @@ export class TablesLayout {
     this.results = `${prefix}.results/`
     this.sessions = `${prefix}.sessions/`
     this.locks = `${prefix}.locks/`
+    this.clocks = `${prefix}.clocks/`
     this.reservations = `${prefix}.reservations/`
     this.deletionMarkers = `${prefix}.deleted/`
     this.fillCursors = `${prefix}.filled/`

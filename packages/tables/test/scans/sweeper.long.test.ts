@@ -62,7 +62,8 @@ test('expired row cleanup leaves no orphaned index entries if a row is updated c
   const bench = await startBench()
   const fast = bench.open(TABLES)
   await resize(fast, 1, 60_000)
-  const slow = bench.open(TABLES)
+  // A process that declares the expiry would delay the cleanup.
+  const slow = bench.open({ rooms: table({ indexes }) })
   fast.link.beforeCommit = () => resize(slow, 2, 60_000)
   fast.link.skewMs = 60_000
   await bench.clock.sleep(3_000)

@@ -1,0 +1,73 @@
+/** Tests the deletion of expired rows by processes whose clocks differ. */
+import { pretendFull } from '@coracle/test-fixtures/tables'
+import { expect, test } from 'vitest'
+import { table } from '../../src/index.ts'
+import { type Bench, startBench } from '../support/virtual.ts'
+
+const TABLES = { rooms: table({ expiresAt: 'until' }) }
+const HOUR_MS = 3_600_000
+
+const countKeys = async ({ cluster }: Bench, prefix = 'db/rooms/') =>
+  (await cluster.admin.client.range({ prefix }, { countOnly: true })).count
+
+/** Starts a process that is two hours ahead and does the cleanup, and one that stores a row for an hour. */
+async function startSkewed() {
+  const bench = await startBench()
+  const fast = bench.open(TABLES)
+  fast.link.skewMs = 2 * HOUR_MS
+  await bench.clock.sleep(2_000)
+  const slow = bench.open(TABLES)
+  await slow.transaction(({ rooms }) => rooms.put('live', { until: HOUR_MS }))
+  return { bench, fast, slow }
+}
+
+test('a fast clock deletes only the rows that have expired for every process', async () => {
+  const { bench, slow } = await startSkewed()
+  await slow.transaction(({ rooms }) => rooms.put('brief', { until: 200_000 }))
+  await bench.clock.sleep(197_000 - bench.clock.now)
+  expect(await countKeys(bench)).toBe(2)
+  await bench.clock.sleep(5_000)
+  expect([await countKeys(bench), await countKeys(bench, 'db/.clocks/')]).toEqual([1, 2])
+  expect(bench.reported).toEqual([expect.stringContaining('check the clocks')])
+})
+
+test('a process that has closed its database no longer delays the cleanup', async () => {
+  const { bench, slow } = await startSkewed()
+  await slow.close()
+  await bench.clock.sleep(2_000)
+  expect(await countKeys(bench)).toBe(0)
+})
+
+test('a crashed process delays the cleanup for at most three minutes', async () => {
+  const { bench, slow } = await startSkewed()
+  slow.link.isAlive = false
+  await bench.clock.sleep(183_000)
+  expect(await countKeys(bench)).toBe(0)
+})
+
+test('live rows are kept while a full store lets no process publish its time', async () => {
+  const { bench } = await startSkewed()
+  await using _ = await pretendFull(bench.cluster.admin.client)
+  await bench.clock.sleep(190_000)
+  expect([await countKeys(bench), await countKeys(bench, 'db/.clocks/')]).toEqual([1, 0])
+})
+
+test('the cleanup follows clocks that are set together, and reports nothing', async () => {
+  const bench = await startBench()
+  const processes = [bench.open(TABLES), bench.open(TABLES)]
+  await processes[0]!.transaction(({ rooms }) => rooms.put('live', { until: HOUR_MS }))
+  await bench.clock.sleep(10_000)
+  for (const { link } of processes) link.skewMs = 2 * HOUR_MS
+  await bench.clock.sleep(3_000)
+  expect(await countKeys(bench)).toBe(0)
+  await bench.clock.sleep(10_000)
+  expect(bench.reported).toEqual([])
+})
+
+test('a time that was copied without its lease does not delay the cleanup', async () => {
+  const bench = await startBench()
+  await bench.cluster.admin.client.put('db/.clocks/1', '0')
+  await bench.open(TABLES).transaction(({ rooms }) => rooms.put('brief', { until: 5_000 }))
+  await bench.clock.sleep(7_000)
+  expect(await countKeys(bench)).toBe(0)
+})
