@@ -174,6 +174,15 @@ test.for([false, true])(
   },
 )
 
+test('a standby that was restored in advance exceeds the revisions of a later restore', async () => {
+  const original = await start({ location: await newDirectory() })
+  const [standby, location] = [await newDirectory(), await newDirectory()]
+  for (const each of [standby, location])
+    await restoreEmbedded(original.member.backup(), { location: each })
+  const served = await firstRevision(location)
+  expect(await firstRevision(standby)).toBeGreaterThan(served)
+})
+
 test.for([0, 10])(
   'a member keeps the revision that bumpRevision: %i chose',
   async (bumpRevision) => {

@@ -8,6 +8,7 @@
  */
 import { checkInteger } from '../../arguments/checks.ts'
 import type { Environment } from '../../platform/environment.ts'
+import { RECOVERY_TERM_STEP } from '../../types.ts'
 
 /** 2025-01-01T00:00:00Z. */
 const EPOCH_MS = 1_735_689_600_000
@@ -24,10 +25,12 @@ const STEP = 1_000_000_000
 
 /**
  * Returns the first term of a restored cluster: `last + bump` if `bump` is given, otherwise a
- * clock-derived value above `last`.
+ * clock-derived value. That is far enough above `last` for a state machine to recognize the restore,
+ * even if it directly follows another.
  */
 export function raise(last: number, bump: number | undefined, environment: Environment): number {
-  return raiseTo(counterAt(environment.timeOfDay?.() ?? 0), last, bump)
+  const term = raiseTo(counterAt(environment.timeOfDay?.() ?? 0), last, bump)
+  return bump === undefined ? Math.max(term, last + RECOVERY_TERM_STEP) : term
 }
 
 /** Returns the clock-based counter at `timeMs`, in milliseconds since 1970. */
@@ -35,7 +38,7 @@ export function counterAt(timeMs: number): number {
   return Math.floor((timeMs - EPOCH_MS) * COUNTS_PER_MS)
 }
 
-/** Like {@link raise}, for a caller that derives its own value, `byClock`, from the clock. */
+/** Returns `last + bump` if `bump` is given. Otherwise returns `byClock`, unless that is not above `last`. */
 export function raiseTo(byClock: number, last: number, bump: number | undefined): number {
   const raised = bump === undefined && byClock > last ? byClock : last + (bump ?? STEP)
   if (!Number.isSafeInteger(raised))
