@@ -1,6 +1,6 @@
 import { statfs } from 'node:fs/promises'
 import { setTimeout } from 'node:timers/promises'
-import { AbortScope, hasErrorCode, isDiskFull } from '@coracle/raft-core/internal'
+import { AbortScope, availableBytes, hasErrorCode, isDiskFull } from '@coracle/raft-core/internal'
 
 /**
  * Makes writes wait and retry, instead of failing, when disk space or file descriptors run out. The
@@ -47,7 +47,7 @@ const AMPLE_BYTES = 2 ** 32
 /** Whether there is enough free space to skip preallocation. Returns false if unknown. */
 export function hasAmpleSpace(location: string): Promise<boolean> {
   return statfs(location).then(
-    ({ bavail, bsize }) => bavail * bsize >= AMPLE_BYTES,
+    (fileSystem) => availableBytes(fileSystem) >= AMPLE_BYTES,
     () => false,
   )
 }

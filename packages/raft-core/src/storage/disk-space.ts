@@ -7,11 +7,31 @@ const RESERVE_BYTES = 64 << 20
 /** Even the smallest compaction creates a few files. */
 const MIN_RESERVE_BYTES = 1 << 20
 
+/** The largest block size that is trusted on every file system. */
+const MAX_PLAUSIBLE_BLOCK_BYTES = 64 << 10
+const USUAL_BLOCK_BYTES = 4 << 10
+/** The types that do count in larger blocks: any on Windows, and NFS, ZFS, CephFS, CIFS, SMB2 and GPFS on Linux. */
+const LARGE_BLOCK_TYPES: readonly unknown[] = [
+  0, 0x69_69, 0x2f_c1_2f_c1, 0xc3_64_00, 0xff_53_4d_42, 0xfe_53_4d_42, 0x47_50_46_53,
+]
+
 /** The result of `statfs`. */
 interface FileSystem {
+  readonly type?: number
   readonly blocks: number
   readonly bavail: number
   readonly bsize: number
+  /** Older releases of Node omit it. */
+  readonly frsize?: number
+}
+
+/**
+ * The free space that a file system reports. Linux counts blocks in `frsize`, whereas `bsize` is the
+ * preferred transfer size. On virtiofs, as in Docker Desktop, they are 4 KiB and 1 MiB.
+ */
+export function availableBytes({ type, bavail, bsize, frsize }: FileSystem): number {
+  const isPlausible = bsize <= MAX_PLAUSIBLE_BLOCK_BYTES || LARGE_BLOCK_TYPES.includes(type)
+  return bavail * (frsize || (isPlausible ? bsize : USUAL_BLOCK_BYTES))
 }
 
 /**
@@ -62,8 +82,8 @@ export function isDiskLow(fileSystem: FileSystem): boolean {
 }
 
 /** Some file systems report no size, and are not checked. */
-function freeBytes({ blocks, bavail, bsize }: FileSystem): number {
-  return blocks === 0 ? Infinity : bavail * bsize
+function freeBytes(fileSystem: FileSystem): number {
+  return fileSystem.blocks === 0 ? Infinity : availableBytes(fileSystem)
 }
 
 /** Whether an error, or one of its causes, reports a full disk or an exhausted quota. */
