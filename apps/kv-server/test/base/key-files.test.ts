@@ -102,8 +102,10 @@ test('reads every revocation list in a file, and rejects a truncated one', async
   const list = readFileSync(authority.revoke('list.pem', [files]), 'utf8')
   const read = (...lists: string[]) => readRevoked(authority.write('lists.pem', lists.join('\n')))
   expect(await read(list, authority.ca, list)).toHaveLength(2)
-  await expect(read(list, list.slice(0, 100))).rejects.toThrow(/list 2 in .* is invalid/)
-  await expect(read(list.slice(0, 100), list)).rejects.toThrow(/list 1 in .* is invalid/)
+  await expect(read(list, list.slice(0, 100))).rejects.toThrow(
+    `line ${list.split('\n').length + 1} has no valid END`,
+  )
+  await expect(read(list.slice(0, 100), list)).rejects.toThrow('line 1 has no valid END')
 })
 
 test('reads a long revocation list without blocking the event loop', LONG, async () => {
@@ -136,15 +138,21 @@ test('rejects two lists in one block, instead of ignoring the second', async () 
 test('reads an empty revocation list, and rejects a certificate as one', async () => {
   expect(await readRevoked(authority.revoke('empty.pem', []))).toHaveLength(1)
   await expect(readRevoked(authority.write('cert.der', derOf(files.cert)))).rejects.toThrow(
-    /list 1 in .* is invalid/,
+    /list at line 1 of .* is invalid/,
   )
 })
 
 test('reads every certificate in a CA file, and rejects an incomplete one', async () => {
   const read = (text: string) => readAuthorities(authority.write('bundle.pem', text))
   const complete = authority.ca + files.cert
+  const line = complete.split('\n').length
   expect(await read(complete)).toBe(complete)
-  await expect(read(complete + authority.ca.slice(0, 100))).rejects.toThrow('certificate 3 in')
+  await expect(read(complete + authority.ca.slice(0, 100))).rejects.toThrow(
+    `line ${line} has no valid END`,
+  )
+  const withoutLine = authority.ca.replace(/\n.*/, '')
+  await expect(read(complete + withoutLine)).rejects.toThrow(`certificate at line ${line} of`)
+  expect(await read(`${complete}RETIRED ${authority.ca}`)).toBe(complete)
 })
 
 test('accepts an OpenSSL TRUSTED CERTIFICATE as a CA', async () => {
@@ -191,6 +199,7 @@ describe('the error for an invalid file', () => {
   test('identifies the invalid certificate', async () => {
     const damaged = authority.ca.replace(/\n.{20}/, '\nAAAAAAAAAAAAAAAAAAAA')
     const file = authority.write('damaged.pem', authority.ca + damaged)
-    await expect(readAuthorities(file)).rejects.toThrow(`certificate 2 in ${file} is invalid`)
+    const line = authority.ca.split('\n').length
+    await expect(readAuthorities(file)).rejects.toThrow(`line ${line} of ${file} is invalid`)
   })
 })

@@ -6,7 +6,7 @@ import { checkObject, checkString, warnUnknownOptions } from '@coracle/raft-core
 import type { TlsMaterial } from '@coracle/transport-tcp'
 import type { Log } from '@coracle/raft-core/log'
 import { fileWatcher } from '../file-watcher.ts'
-import { readPem } from './pem.ts'
+import { type PemBlock, readPem } from './pem.ts'
 
 /** Paths of the PEM files for mutual TLS. */
 export interface TlsFiles {
@@ -64,33 +64,43 @@ export async function openTlsFiles(
 }
 
 async function read(paths: TlsFiles, base: TlsMaterial): Promise<TlsMaterial> {
-  const load = async (name: keyof TlsFiles, check: (pem: string) => unknown): Promise<string> => {
+  const load = async (
+    name: keyof TlsFiles,
+    check: (blocks: readonly PemBlock[]) => void,
+  ): Promise<string> => {
     try {
-      const pem = readPem(await readFile(paths[name]))
-        .map(({ text }) => text)
-        .join('')
-      check(pem)
-      return pem
+      const blocks = readPem(await readFile(paths[name]))
+      check(blocks)
+      return joinBlocks(blocks)
     } catch (cause) {
       const why = (cause as Error).message
       throw new TypeError(`cannot load tlsFiles.${name} from ${paths[name]}: ${why}`, { cause })
     }
   }
-  const cert = await load('cert', parseCertificates)
-  const key = await load('key', (pem) => {
-    const parsed = createPrivateKey({ key: pem, passphrase: base.passphrase })
+  const cert = await load('cert', checkCertificates)
+  const key = await load('key', (blocks) => {
+    const parsed = createPrivateKey({ key: joinBlocks(blocks), passphrase: base.passphrase })
     if (!new X509Certificate(cert).checkPrivateKey(parsed))
       throw new Error('the key does not match the certificate')
   })
-  return { ...base, cert, key, ca: await load('ca', parseCertificates) }
+  return { ...base, cert, key, ca: await load('ca', checkCertificates) }
+}
+
+function joinBlocks(blocks: readonly PemBlock[]): string {
+  return blocks.map(({ text }) => text).join('')
 }
 
 /**
- * Parses the certificates, and throws if there are none or any is invalid. Node.js does not check
+ * Throws if there is no certificate, or any is invalid. Node.js does not check
  * this: it ignores a truncated CA certificate, and trusts the public CAs if `ca` is empty.
  */
-function parseCertificates(pem: string): X509Certificate[] {
-  const blocks = readPem(Buffer.from(pem)).filter(({ label }) => label.endsWith('CERTIFICATE'))
-  if (blocks.length === 0) throw new Error('the file contains no certificate')
-  return blocks.map(({ text }) => new X509Certificate(text))
+function checkCertificates(blocks: readonly PemBlock[]): void {
+  const certificates = blocks.filter(({ label }) => label.endsWith('CERTIFICATE'))
+  if (certificates.length === 0) throw new Error('the file contains no certificate')
+  for (const { text, line } of certificates)
+    try {
+      void new X509Certificate(text)
+    } catch (cause) {
+      throw new Error(`the certificate at line ${line} is invalid: correct or delete it`, { cause })
+    }
 }

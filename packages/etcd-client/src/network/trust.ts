@@ -10,7 +10,9 @@ import * as x509 from '@peculiar/asn1-x509'
 
 type Trust = Pick<SecureContextOptions, 'ca' | 'allowPartialTrustChain'>
 
-const PEM_BLOCK = /-----BEGIN ([A-Z0-9 ]*CERTIFICATE)-----[^-]*-----END \1-----/g
+/** Matches a block with the text before it on its line, or else the first line of DER content outside any block. */
+const PEM_BLOCK =
+  /(?<=^|-----)(.*?)(-----BEGIN ([A-Z0-9 ]+)-----(?:(?!-----BEGIN )[\s\S])*?-----END \3-----)|^[ \t]*MI[A-Za-z0-9+/]{58}/gm
 const NETSCAPE_TYPE = '2.16.840.1.113730.1.1'
 
 /**
@@ -64,8 +66,18 @@ function checkAddress(host: string, certificate: PeerCertificate): Error | undef
   return new X509Certificate(certificate.raw).checkIP(address) === undefined ? mismatch : undefined
 }
 
+/** As in OpenSSL, text before BEGIN on the same line disables a block. Throws a TypeError if a block is damaged. */
 function splitPem(ca: NonNullable<Trust['ca']>): readonly string[] {
-  return [ca].flat().flatMap((pem) => Buffer.from(pem).toString().match(PEM_BLOCK) ?? [])
+  return [ca].flat().flatMap((pem) => {
+    const text = Buffer.from(pem).toString()
+    return [...text.matchAll(PEM_BLOCK)].flatMap(({ 1: prefix, 2: block, 3: label, index }) => {
+      if (block !== undefined) return !prefix?.trim() && label?.endsWith('CERTIFICATE') ? block : []
+      const line = Math.max(1, text.slice(0, index).split('\n').length - 1)
+      throw new TypeError(
+        `the PEM block at line ${line} of tls.ca has no valid BEGIN or END line: correct or delete the block`,
+      )
+    })
+  })
 }
 
 function isRoot(certificate: X509Certificate): boolean {

@@ -61,12 +61,15 @@ export async function readRevoked(file: string): Promise<readonly RevocationList
       `${file} contains no certificate revocation list${describeFoundBlocks(blocks)}`,
     )
   return Promise.all(
-    found.map(({ der }, at) =>
+    found.map(({ der, line }) =>
       parseRevocationList(der).catch((cause: unknown) => {
         const why = cause instanceof RangeError ? `: ${cause.message}` : ''
-        throw new CertificateError(`revocation list ${at + 1} in ${file} is invalid${why}`, {
-          cause,
-        })
+        throw new CertificateError(
+          `the revocation list at line ${line} of ${file} is invalid${why}`,
+          {
+            cause,
+          },
+        )
       }),
     ),
   )
@@ -79,16 +82,16 @@ function formatPem(certificates: readonly X509Certificate[]): string {
 /** Rejects if the file contains no certificate. */
 export async function readCertificates(file: string): Promise<readonly X509Certificate[]> {
   const blocks = await readBlocks(file)
-  // OpenSSL's TRUSTED CERTIFICATE blocks end with trust settings, which are ignored.
+  // This includes OpenSSL's TRUSTED CERTIFICATE blocks, unless their settings exclude TLS.
   const found = blocks.filter(({ label }) => label === null || label.endsWith('CERTIFICATE'))
   if (found.length === 0)
     throw new CertificateError(`${file} contains no certificate${describeFoundBlocks(blocks)}`)
-  return found.map(({ der }, at) => {
+  return found.map(({ der, line }) => {
     try {
       return new X509Certificate(der)
     } catch (cause) {
       throw new CertificateError(
-        `certificate ${at + 1} in ${file} is invalid or incomplete: correct or delete it`,
+        `the certificate at line ${line} of ${file} is invalid or incomplete: correct or delete it`,
         { cause },
       )
     }

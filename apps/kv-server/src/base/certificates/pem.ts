@@ -1,14 +1,14 @@
 /** Parses PEM (RFC 7468) and DER files. */
 import { type PemBlock, readPem } from '@coracle/cluster/internal'
 
-export interface Block extends Pick<PemBlock, 'der' | 'isEncrypted'> {
+export interface Block extends Pick<PemBlock, 'der' | 'isEncrypted' | 'line'> {
   /** The PEM label, such as `CERTIFICATE`. Null for DER input. */
   readonly label: string | null
 }
 
-/** Parses a PEM or DER file into blocks. Returns an empty array for any other format. */
+/** Parses a PEM or DER file into blocks. Returns an empty array for any other format. Throws like `readPem`. */
 export function blocksIn(bytes: Uint8Array): readonly Block[] {
-  return isDer(bytes) ? [{ label: null, der: bytes, isEncrypted: false }] : readPem(bytes)
+  return isDer(bytes) ? [{ label: null, der: bytes, isEncrypted: false, line: 1 }] : readPem(bytes)
 }
 
 /** Whether the input is exactly one DER sequence (X.690). */
