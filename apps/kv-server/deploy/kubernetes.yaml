@@ -1,5 +1,5 @@
 # Rendered by helm from the chart in this directory, whose files have the SHA-256
-# 25ef3845775035c096dfe964fc5cc9168e078d6dffebd156f452279044de2763
+# 2f4983bf948dc2613ac744f9bbe956da7a0cd9c188233103c05c8b61113055a0
 ---
 # Source: coracle/templates/disruption-budget.yaml
 # Node drains may evict only one member at a time.

@@ -16,6 +16,7 @@ const VALUES = [
   'auth.rootPasswordKey=root',
   'initialSnapshot.claim=snapshot',
   'podSecurityContext.enabled=false',
+  'networkPolicy.allowExternal=true',
 ].join()
 
 export async function runAsDependency(operator: Operator): Promise<void> {

@@ -26,7 +26,9 @@ class Manifests implements AsyncDisposable {
 
   /** Deletes the previous step's recovery pods, as a GitOps tool would, and applies these values. */
   async apply(...values: string[]): Promise<void> {
-    const set = ['enabled=true', ...values].map((each) => `--set=coracle.${each}`)
+    const set = ['enabled=true', 'networkPolicy.allowExternal=true', ...values].map(
+      (each) => `--set=coracle.${each}`,
+    )
     const chart = join(this.#directory, 'app')
     const file = join(this.#directory, 'manifests.yaml')
     await writeFile(

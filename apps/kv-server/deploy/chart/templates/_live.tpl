@@ -52,6 +52,20 @@ install can still be repaired.
 {{ dig "metadata" "annotations" "coracle/survivor" "" (lookup "apps/v1" "StatefulSet" .Release.Namespace (include "coracle.name" .)) }}
 {{- end }}
 
+{{/*
+Non-empty if the chart's NetworkPolicy must not open a port to all sources. `lookup` misses the policies that a parent
+chart creates in the same step, so a dependency would get other rules at its next upgrade.
+*/}}
+{{- define "coracle.isRestricted" -}}
+{{- $policy := .Values.networkPolicy | default dict }}
+{{- if and $policy.clientsFrom $policy.metricsFrom }}true
+{{- else if kindIs "bool" $policy.allowExternal }}{{ if not $policy.allowExternal }}true{{ end }}
+{{- else if contains "/charts/" .Template.BasePath }}
+{{- fail (printf "as a dependency, this chart cannot see the NetworkPolicies of its parent. Set %s.networkPolicy.allowExternal to false if a policy restricts the members, or to true to admit every client. To create no policy, set %[1]s.networkPolicy.enabled=false" .Chart.Name) }}
+{{- else }}{{ include "coracle.hasOtherPolicy" . }}
+{{- end }}
+{{- end }}
+
 {{/* Whether a NetworkPolicy other than the chart's restricts connections to the members. */}}
 {{- define "coracle.hasOtherPolicy" -}}
 {{- $labels := include "coracle.podLabels" (list . (include "coracle.labels" .)) | fromYaml }}
