@@ -2,6 +2,7 @@
 import { spawnSync } from 'node:child_process'
 import { existsSync } from 'node:fs'
 import { copyFile, readFile, readlink, rename, symlink, writeFile } from 'node:fs/promises'
+import { get } from 'node:http'
 import { join } from 'node:path'
 import { isInstalled } from '@coracle/tooling-test-support'
 import { describe, expect, test } from 'vitest'
@@ -283,6 +284,18 @@ describe.runIf(['sh', 'curl', 'openssl'].every(isInstalled))("the page's command
     await expect.poll(() => write(bytes), PATIENCE).toBe(200)
     expect(await write(Buffer.alloc(bytes.length + 1))).toBe(400)
     expect(bytes.equals(Buffer.from(await (await fetch(url)).arrayBuffer()))).toBe(true)
+
+    const readWith = (headers: Record<string, string>) =>
+      new Promise((resolve, reject) => {
+        get(url, { headers }, (response) => resolve(response.resume().statusCode)).on(
+          'error',
+          reject,
+        )
+      })
+    for (const host of ['rebound.example', '127.0.0.1.rebound.example'])
+      expect(await readWith({ host: `${host}:${leader.port}` })).toBe(403)
+    expect(await readWith({ origin: 'http://page.example' })).toBe(403)
+    expect(await readWith({ host: `localhost:${leader.port}` })).toBe(200)
 
     const scrape = (path: string) => fetch(`http://127.0.0.1:${leader.metricsPort}${path}`)
     expect(await (await scrape('/metrics')).text()).toMatch(/^coracle_raft_voters 3$/m)
