@@ -140,6 +140,19 @@ describe('a member that is restored a second time', () => {
     await expect(world.restart('b')).rejects.toMatchObject({ code: 'WRONG_STORAGE' })
   })
 
+  test('is rejected by a leader that was elected after its second restore', async () => {
+    await using world = await startRestored()
+    await world.elect('a')
+    await write(world, 'a', 'acknowledged')
+    world.isolate('b')
+    await restoreAgain(world, 'b')
+    await world.elect('c')
+    const stopped = watchOutcome(world.at('b').node.stopped)
+    world.heal()
+    await world.tick(5)
+    expect(stopped.value()).toMatchObject({ reason: 'lost-log' })
+  })
+
   test('forms no majority with another such member, and advises a recovery', async () => {
     await using world = await loseWrite()
     await restoreAgain(world, 'c')

@@ -249,9 +249,11 @@ describe('the membership option', () => {
 
 describe('a counter after a restore', () => {
   const afterOneSecond = { timeOfDay: () => Date.UTC(2025, 0, 1, 0, 0, 1) } as Environment
+  const afterTwoSeconds = { timeOfDay: () => Date.UTC(2025, 0, 1, 0, 0, 2) } as Environment
 
   test.each([
-    ['follows the wall clock', 5, undefined, afterOneSecond, 1e6],
+    ['follows the wall clock', 5, undefined, afterTwoSeconds, 2e6],
+    ['rises as far as in a recovery', 999_000, undefined, afterOneSecond, 1_999_000],
     ['takes a large step if it has reached the clock', 1e6, undefined, afterOneSecond, 1e6 + 1e9],
     ['takes a large step without a wall clock', 5, undefined, {} as Environment, 5 + 1e9],
     ['grows by exactly the given bump', 5, 7, afterOneSecond, 12],
