@@ -35,6 +35,10 @@ export type Configuration = Partial<
   readonly onStart?: (process: Process, kv: RunningKvStore, stateMachine: KvStateMachine) => void
 }
 
+function isSole(membership: NonNullable<Configuration['membership']>): boolean {
+  return ('peers' in membership ? membership.peers : membership).length === 1
+}
+
 /** A machine that runs `startKvStore`. */
 export class Host extends SimulatedHost<RunningKvStore, World> {
   readonly id: NodeId
@@ -151,6 +155,8 @@ export class Host extends SimulatedHost<RunningKvStore, World> {
       transport: process.transport(this.id),
       stateMachine,
       environment: { ...process.environment, ...(timeOfDay && { timeOfDay }) },
+      // As on the system clock, the start of a sole initial member then includes its wait.
+      handOver: configuration.membership !== undefined && isSole(configuration.membership),
       tickMs: world.timing.electionMs / ELECTION_TICKS,
       electionTicks: ELECTION_TICKS,
       snapshotEntries: world.plan.snapshotEntries,

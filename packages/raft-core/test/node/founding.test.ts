@@ -4,7 +4,7 @@ import type { Message } from '../../src/messages.ts'
 import { collect } from '../../src/conformance/check.ts'
 import { streamOf } from '../support/backups.ts'
 import { Disk } from '../support/disk.ts'
-import { heartbeat, preVote, text, voters } from '../support/messages.ts'
+import { heartbeat, preVote, text, timeoutNow, voters } from '../support/messages.ts'
 import { TestStorage, watchOutcome, World } from '../support/world.ts'
 
 const ids = ['a', 'b', 'c']
@@ -287,6 +287,93 @@ describe('a sole initial member that starts empty after its cluster has grown', 
     await write(world, 'a', 'still serving')
     expect(world.at('a').warnings.join()).toContain('another cluster')
   }
+
+  describe('on a network', () => {
+    const NETWORK = { isRunningAt: async () => false }
+    const withoutAddress = { membership: [{ id: 'a', address: '' }] }
+    const onSystemClock = { ...alone, environment: undefined as never }
+    /** One second and an election timeout. */
+    const WAIT_TICKS = 20
+
+    test.each<[string, Options]>([
+      ['membership', alone],
+      ['address', { ...withoutAddress, address: 'at-a' }],
+    ])('accepts no write before the leader stops it, if %s names it', async (_, options) => {
+      await using world = await grow('b', 'c')
+      await world.tick(40)
+      world.transportTraits = NETWORK
+      const { node } = await world.start('a', options)
+      const stray = watchOutcome(node.propose(text('stray')))
+      await world.tick(WAIT_TICKS - 3)
+      world.heal()
+      await world.tick(2)
+      expect(stray.state()).toBe('failed')
+      expect((await node.stopped)?.message).toContain('accepted no write')
+      await expect(world.restart('a', options)).rejects.toMatchObject({ reason: 'lost-log' })
+    })
+
+    test('is stopped by a candidate, even if it was restarted during its wait', async () => {
+      await using world = await grow('b')
+      world.transportTraits = NETWORK
+      await world.start('a', alone)
+      await world.tick(WAIT_TICKS - 1)
+      const { node } = await world.restart('a')
+      await world.tick(2)
+      expect(node.status().role).toBe('follower')
+      const stopped = watchOutcome(node.stopped)
+      await world.deliver({
+        ...preVote({ from: 'b', to: 'a', term: 3, last: [2, 5] }),
+        clusterId: 7,
+      })
+      expect(stopped.value()).toMatchObject({ reason: 'lost-log' })
+    })
+
+    test('leads after one second and an election timeout, and at once after a restart', async () => {
+      await using world = new World()
+      world.transportTraits = NETWORK
+      await world.start('a', alone)
+      // Neither another cluster nor a request to campaign ends the wait.
+      await world.deliver(heartbeat({ from: 'b', to: 'a', term: 9 }))
+      await world.deliver(timeoutNow({ from: 'b', to: 'a', term: 1 }))
+      await world.tick(WAIT_TICKS - 1)
+      expect(world.at('a').node.status()).toMatchObject({ leader: null, term: 1 })
+      await world.tick()
+      expect(leaders(world, 'a')).toEqual(['a'])
+      await world.restart('a', alone)
+      expect(leaders(world, 'a')).toEqual(['a'])
+    })
+
+    test('leads at once if it has no address', async () => {
+      await using world = new World()
+      world.transportTraits = NETWORK
+      await world.start('a', withoutAddress)
+      expect(leaders(world, 'a')).toEqual(['a'])
+    })
+
+    test('finishes its start as the leader on the system clock', async () => {
+      await using world = new World()
+      world.transportTraits = NETWORK
+      const options = { ...onSystemClock, tickMs: 10, requestTimeoutTicks: 50 }
+      const { node, warnings } = await world.start('a', options)
+      expect([node.status().role, warnings]).toEqual(['leader', []])
+    })
+
+    test('fails to start on the system clock if the leader reaches it', async () => {
+      await using world = new World()
+      const message = { ...heartbeat({ from: 'b', to: 'a', term: 9 }), expectsData: true } as const
+      world.transportTraits = { ...NETWORK, start: async ({ onMessage }) => onMessage(message) }
+      const starting = world.start('a', onSystemClock)
+      await expect(starting).rejects.toMatchObject({ code: 'WRONG_STORAGE', reason: 'lost-log' })
+    })
+
+    test('rejects with the reason of a signal that aborts its wait', async () => {
+      await using world = new World()
+      const controller = new AbortController()
+      world.transportTraits = { ...NETWORK, start: async () => controller.abort('cancelled') }
+      const options = { ...onSystemClock, signal: controller.signal }
+      await expect(world.start('a', options)).rejects.toBe('cancelled')
+    })
+  })
 
   test('stops when the leader reaches it, however late, and the cluster keeps serving', async () => {
     await using world = await grow('b', 'c')
