@@ -66,7 +66,7 @@ export async function openTlsFiles(
 async function read(paths: TlsFiles, base: TlsMaterial): Promise<TlsMaterial> {
   const load = async (
     name: keyof TlsFiles,
-    check: (blocks: readonly PemBlock[]) => void,
+    check: (blocks: readonly PemBlock[]) => unknown,
   ): Promise<string> => {
     try {
       const blocks = readPem(await readFile(paths[name]))
@@ -77,13 +77,13 @@ async function read(paths: TlsFiles, base: TlsMaterial): Promise<TlsMaterial> {
       throw new TypeError(`cannot load tlsFiles.${name} from ${paths[name]}: ${why}`, { cause })
     }
   }
-  const cert = await load('cert', checkCertificates)
+  const cert = await load('cert', parseCertificates)
   const key = await load('key', (blocks) => {
     const parsed = createPrivateKey({ key: joinBlocks(blocks), passphrase: base.passphrase })
     if (!new X509Certificate(cert).checkPrivateKey(parsed))
       throw new Error('the key does not match the certificate')
   })
-  return { ...base, cert, key, ca: await load('ca', checkCertificates) }
+  return { ...base, cert, key, ca: await load('ca', parseCertificates) }
 }
 
 function joinBlocks(blocks: readonly PemBlock[]): string {
@@ -91,16 +91,17 @@ function joinBlocks(blocks: readonly PemBlock[]): string {
 }
 
 /**
- * Throws if there is no certificate, or any is invalid. Node.js does not check
+ * Parses the certificates, and throws if there are none or any is invalid. Node.js does not check
  * this: it ignores a truncated CA certificate, and trusts the public CAs if `ca` is empty.
  */
-function checkCertificates(blocks: readonly PemBlock[]): void {
+function parseCertificates(blocks: readonly PemBlock[]): X509Certificate[] {
   const certificates = blocks.filter(({ label }) => label.endsWith('CERTIFICATE'))
   if (certificates.length === 0) throw new Error('the file contains no certificate')
-  for (const { text, line } of certificates)
+  return certificates.map(({ text, line }) => {
     try {
-      void new X509Certificate(text)
+      return new X509Certificate(text)
     } catch (cause) {
       throw new Error(`the certificate at line ${line} is invalid: correct or delete it`, { cause })
     }
+  })
 }

@@ -4,7 +4,7 @@ import type { Transport } from '../../contracts/transport.ts'
 import { RaftError } from '../../errors.ts'
 import type { NodeOptions } from '../../options.ts'
 import type { Peer } from '../../types.ts'
-import type { RunLoop } from '../run-loop.ts'
+import type { NodeStatus } from '../status.ts'
 import { storedMemberships } from './initial-membership.ts'
 import { rejectionOf } from './rejection.ts'
 
@@ -30,18 +30,21 @@ export function soleFounderTicks(options: Pick<NodeOptions, 'tickMs' | 'election
   return Math.ceil(RECONNECT_MS / options.tickMs) + options.electionTicks
 }
 
+interface StartingNode {
+  readonly lifetime: { readonly stopped: Promise<Error | null> }
+  watch(options: { readonly signal: AbortSignal }): AsyncIterable<NodeStatus>
+  close(options: { readonly handOver: boolean }): Promise<void>
+}
+
 /** Resolves when the node leads. If it stops or the signal aborts first, closes it and rejects. */
-export async function untilLeader<Result>(
-  loop: RunLoop<Result>,
-  signal: AbortSignal,
-): Promise<void> {
+export async function untilLeader(node: StartingNode, signal: AbortSignal): Promise<void> {
   try {
-    for await (const { role } of loop.watch({ signal })) if (role === 'leader') return
-    const failure = await loop.lifetime.stopped
+    for await (const { role } of node.watch({ signal })) if (role === 'leader') return
+    const failure = (await node.lifetime.stopped) ?? new RaftError('STOPPED', 'the node stopped')
     const reason = rejectionOf(failure)
-    throw failure && reason ? new RaftError('WRONG_STORAGE', failure.message, { reason }) : failure
+    throw reason ? new RaftError('WRONG_STORAGE', failure.message, { reason }) : failure
   } catch (error) {
-    await loop.close({ handOver: false })
+    await node.close({ handOver: false })
     throw error
   }
 }
