@@ -79,8 +79,7 @@ describe('a get with a ttl', () => {
   ])(
     "keeps its promise if the %s's clock is %s, and the reader has lagged",
     async (_, __, errors) => {
-      const cluster = await RestartingCluster.of('abc')
-      Object.assign(cluster.clockErrorMs, errors)
+      const cluster = await RestartingCluster.of('abc', {}, errors)
       cluster.network.partition(['b'], ['a', 'c'])
       await cluster.at('a').put('login', '', { ttl: 30 })
       await cluster.sleep(10_000)

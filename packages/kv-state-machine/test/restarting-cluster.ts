@@ -32,8 +32,13 @@ export class RestartingCluster {
   #skippedMs = 0
 
   /** Each letter of `ids` is a member. The first one leads, and the election timeout is 1 s. */
-  static async of(ids: string, options: Options = {}): Promise<RestartingCluster> {
+  static async of(
+    ids: string,
+    options: Options = {},
+    clockErrorMs: object = {},
+  ): Promise<RestartingCluster> {
     const cluster = new RestartingCluster(ids, options)
+    Object.assign(cluster.clockErrorMs, clockErrorMs)
     await cluster.start(ids)
     await cluster.lead(ids.charAt(0))
     return cluster

@@ -61,8 +61,7 @@ describe('a restarted member takes the remaining times from a running one', () =
     ["the writer's clock corrected at its restart", { a: -HOUR_MS }, { a: 0 }],
     ['a clock that is ahead after its restart', {}, { c: HOUR_MS }],
   ])('in a rolling restart with %s', async (_, before, after) => {
-    const cluster = await RestartingCluster.of('abc')
-    Object.assign(cluster.clockErrorMs, before)
+    const cluster = await RestartingCluster.of('abc', {}, before)
     const dueAt = await write(cluster, 'a')
     Object.assign(cluster.clockErrorMs, after)
     for (const id of 'cba') {
@@ -93,8 +92,7 @@ describe('a restarted member takes the remaining times from a running one', () =
   })
 
   test("even if a majority restarts, and the writer's clock was behind", async () => {
-    const cluster = await RestartingCluster.of('abc')
-    cluster.clockErrorMs['c'] = -HOUR_MS
+    const cluster = await RestartingCluster.of('abc', {}, { c: -HOUR_MS })
     const dueAt = await write(cluster, 'c')
     // The running member responds later than the other two have sent their requests.
     await cluster.stop('ab')
@@ -146,6 +144,16 @@ describe('after an outage of all members, the wall clocks count', () => {
     await cluster.outage(40_000)
     Object.assign(cluster.clockErrorMs, errors)
     await cluster.start(returning)
+    await expectDeletion(cluster, dueAt)
+  })
+
+  test('a clock that was set back while its member ran does not shorten a key', async () => {
+    const cluster = await RestartingCluster.of('abc')
+    cluster.clockErrorMs['a'] = -HOUR_MS
+    const dueAt = cluster.now() + 62_000
+    await cluster.at('a').put('key', '', { ttl: 60 })
+    await cluster.outage(40_000)
+    await cluster.start('abc')
     await expectDeletion(cluster, dueAt)
   })
 
