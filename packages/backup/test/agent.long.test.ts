@@ -316,7 +316,7 @@ test.for<[Partial<BackupOptions> | object, RegExp]>([
   [{ to: 's3:/bucket' }, /s3:\/\/BUCKET\/PREFIX/],
   [{ to: 's3://id:secret@bucket' }, /^the address of a bucket/],
   [{ to: 's3://bucket', env: {} }, /needs credentials/],
-  [{ keep: '14d' }, /^unknown option keep/],
+  [{ keep: '14d' }, /unknown option keep/],
   [{ keepMs: 0 }, /^keepMs/],
   [{ intervalMs: '5s' }, /^intervalMs/],
   [{ keyFile: 'no-such-key' }, /^the key file cannot be read/],

@@ -6,6 +6,13 @@ export function checkBytes(name: string, value: Uint8Array): void {
     throw new TypeError(`${name} must be a Uint8Array`)
 }
 
+/** Each function has one option. Throws a TypeError for any other, unless it is undefined. */
+export function checkOptions(options: object | undefined, known: string): void {
+  for (const [name, value] of Object.entries(options ?? {}))
+    if (name !== known && value !== undefined)
+      throw new TypeError(`unknown option ${name}: did you mean ${known}?`)
+}
+
 export function checkSize(name: string, value: number): void {
   if (typeof value !== 'number')
     throw new TypeError(`${name} must be a number, not ${typeof value}`)

@@ -1,3 +1,4 @@
+import { checkOptions } from './arguments.ts'
 import { BoltFileError } from './error.ts'
 import { FREE_LIST_PAGE, MANY_FREE_PAGES, PAGE_HEADER_BYTES, viewOf } from './format.ts'
 import { type BoltSource, findMeta, type Page, Pages } from './pages.ts'
@@ -9,6 +10,7 @@ import { type BoltBucket, type BoltFileOptions, fileOf } from './reader.ts'
  * inconsistency.
  */
 export async function checkBolt(source: BoltSource, options: BoltFileOptions): Promise<void> {
+  checkOptions(options, 'sizeBytes')
   const meta = await findMeta(source, options?.sizeBytes)
   const used = new PageSet(meta.highWater)
   const use = ({ id, bytes, offset }: Page): void => {

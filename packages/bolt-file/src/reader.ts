@@ -1,3 +1,4 @@
+import { checkOptions } from './arguments.ts'
 import { BoltFileError } from './error.ts'
 import {
   BRANCH_PAGE,
@@ -52,6 +53,7 @@ const MAX_DEPTH = 48
  * subsequent reads reject with a {@link BoltFileError} if the file is corrupt.
  */
 export async function openBolt(source: BoltSource, options: BoltFileOptions): Promise<BoltFile> {
+  checkOptions(options, 'sizeBytes')
   return fileOf(new Pages(source, await findMeta(source, options?.sizeBytes)))
 }
 

@@ -1,4 +1,4 @@
-import { checkBytes, checkSize } from './arguments.ts'
+import { checkBytes, checkOptions, checkSize } from './arguments.ts'
 import {
   BRANCH_PAGE,
   BUCKET_BYTES,
@@ -59,7 +59,9 @@ export interface BoltWriterOptions {
   readonly pageSize?: number
 }
 
-export function boltMeter({ pageSize = 4096 }: BoltWriterOptions = {}): BoltMeter {
+export function boltMeter(options: BoltWriterOptions = {}): BoltMeter {
+  checkOptions(options, 'pageSize')
+  const { pageSize = 4096 } = options
   checkPageSize(pageSize)
   const stage = new CallOrderGuard()
   const layout = new Layout(pageSize, () => {})

@@ -12,10 +12,11 @@ import {
   checkInteger,
   checkObject,
   checkOptional,
+  checkOptionNames,
   checkString,
   omitUndefined,
 } from '@coracle/raft-core/checks'
-import { describeUnknownOption, guardLog } from '@coracle/raft-core/internal'
+import { guardLog, pickNodeOptions } from '@coracle/raft-core/internal'
 import { resolveNumbers } from '@coracle/raft-core/internal/node'
 import { consoleLog, type Log } from '@coracle/raft-core/log'
 import type { DiskSpace } from '@coracle/storage-file/internal'
@@ -244,7 +245,8 @@ export const MEMBER_OPTIONS = Object.keys({
  * invalid option.
  */
 export function resolveSettings(options: ClusterOptions): Settings {
-  checkOptionNames(options, MEMBER_OPTIONS)
+  checkObject('options', options)
+  checkOptionNames('startMember', options, MEMBER_OPTIONS)
   const { name = 'coracle', address = NO_ADDRESS, log = consoleLog, lockTimeoutMs = 0 } = options
   checkString('address', address)
   checkFunction('log', log)
@@ -271,7 +273,7 @@ export function resolveSettings(options: ClusterOptions): Settings {
     )
   // A standalone member has no peers to wait for, so use the shortest valid election timeout.
   const shortest = { electionTicks: (options.heartbeatTicks ?? 1) + 1 }
-  const node = resolveOptions(isAlone ? { ...shortest, ...omitUndefined(options) } : options)
+  const node = pickNodeOptions(isAlone ? { ...shortest, ...omitUndefined(options) } : options)
   const { voters, ...timeouts } = resolveNumbers(options, {
     voters: Math.max(DEFAULT_VOTERS, founders.length),
     replaceAfterMs: 30_000,
@@ -301,13 +303,6 @@ export function resolveSettings(options: ClusterOptions): Settings {
     log: guarded,
     warnings: new Warnings(guarded),
   }
-}
-
-/** Rejects unknown options so that typos are not silently ignored. */
-export function checkOptionNames(options: object, known: readonly string[]): void {
-  checkObject('options', options)
-  const unknown = Object.keys(omitUndefined(options)).find((name) => !known.includes(name))
-  if (unknown !== undefined) throw new TypeError(describeUnknownOption(unknown, known))
 }
 
 export function checkLocationOrStorage(

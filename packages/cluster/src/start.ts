@@ -1,11 +1,6 @@
 import type { AllowUndefined } from '@coracle/raft-core'
 import { checkObject } from '@coracle/raft-core/checks'
-import {
-  copyOptions,
-  guardLog,
-  rejectionOf,
-  warnUnknownCallOptions,
-} from '@coracle/raft-core/internal'
+import { checkCallOptions, copyOptions, guardLog, rejectionOf } from '@coracle/raft-core/internal'
 import { consoleLog } from '@coracle/raft-core/log'
 import type { Member } from './member/member.ts'
 import { isRemoval } from './member/shutdown.ts'
@@ -50,14 +45,21 @@ export async function startMember<Result>(
   member.stopped.then(report, report)
   return {
     ...member,
-    remove: (id, waiting) => member.remove(id, checked('remove', waiting)),
-    leave: (waiting) => member.leave(checked('leave', waiting)),
-    fetchHealth: (waiting) => member.fetchHealth(checked('fetchHealth', waiting)),
-    lead: (work, waiting) => member.lead(work, checked('lead', waiting)),
+    async remove(id, waiting) {
+      checkCallOptions('remove', waiting)
+      return await member.remove(id, waiting)
+    },
+    async leave(waiting) {
+      checkCallOptions('leave', waiting)
+      return await member.leave(waiting)
+    },
+    async fetchHealth(waiting) {
+      checkCallOptions('fetchHealth', waiting)
+      return await member.fetchHealth(waiting)
+    },
+    async lead(work, waiting) {
+      checkCallOptions('lead', waiting)
+      return await member.lead(work, waiting)
+    },
   }
-}
-
-function checked<Options>(method: string, options: Options): Options {
-  warnUnknownCallOptions(method, options)
-  return options
 }

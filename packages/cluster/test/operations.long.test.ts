@@ -326,7 +326,7 @@ test('startup waits up to lockTimeoutMs for the directory lock', async () => {
 
 test('rejects an unknown option with a TypeError', async () => {
   await expect(start({ founder: ['a'] } as ClusterOptions)).rejects.toThrow(
-    new TypeError('unknown option founder: did you mean founders?'),
+    new TypeError('startMember: unknown option founder: did you mean founders?'),
   )
   await expect(recoverMember({ path: '.' } as object)).rejects.toThrow('unknown option path')
   await expect(recoverMember({ storage: memoryStorage() })).rejects.toThrow('has no data')

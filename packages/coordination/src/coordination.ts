@@ -1,16 +1,10 @@
 import type { Condition, EtcdClient } from '@coracle/etcd-client'
-import { checkType, copyOptions } from '@coracle/etcd-client/internal'
+import { checkOptions, checkType, copyOptions } from '@coracle/etcd-client/internal'
 import type { Holder } from './grant.ts'
 import { lead } from './lead.ts'
 import { type Leader, readLeader } from './leader.ts'
 import { acquire, hold, tryAcquire } from './lock.ts'
-import {
-  checkOptions,
-  type CoordinationOptions,
-  type LeadOptions,
-  type LockOptions,
-  locksOf,
-} from './options.ts'
+import { type CoordinationOptions, type LeadOptions, type LockOptions, locksOf } from './options.ts'
 import type { ScheduledRun } from './run.ts'
 import { schedule, type ScheduleOptions } from './schedule.ts'
 import type { KeyCondition, LocalStore } from './store.ts'
@@ -118,7 +112,7 @@ export function coordination(
       await lead(lockOf(name), ...split(rest, ['signal', 'value']))
     },
     async leader(name, given = {}) {
-      checkOptions(given, ['signal'])
+      checkOptions('options', given, ['signal'])
       return await readLeader(lockOf(name), given.signal)
     },
     async schedule(name, given, job) {
@@ -133,6 +127,6 @@ function split<Result>(
 ): [LeadOptions, Holder<Result>] {
   const [options, callback] = rest.length === 1 ? [{}, ...rest] : rest
   checkType('callback', callback, 'function')
-  checkOptions(options, known)
+  checkOptions('options', options, known)
   return [copyOptions(options, ['signal', 'value']), callback]
 }

@@ -2,11 +2,12 @@
 import { Code, type EtcdClient } from '@coracle/etcd-client'
 import {
   AbortScope,
+  checkOptions,
   checkType,
   isClientShutdown,
   omitUndefined,
 } from '@coracle/etcd-client/internal'
-import { checkOptions, type Lock, type RegisterOptions, settingsOf } from './options.ts'
+import { type Lock, type RegisterOptions, settingsOf } from './options.ts'
 import { SHORT_RELEASE_MS, waitForDeletion } from './queue-entry.ts'
 import type { LocalStore, StoreLease } from './store.ts'
 import { hasStoreCode, isAbortOf, retryWhileFull } from './waiting.ts'
@@ -33,7 +34,7 @@ export async function register(
   checkType('key', key, 'string')
   checkType('value', value, 'string')
   if (key === '') throw new RangeError('key must not be empty')
-  checkOptions(options, ['ttl', 'onError', 'signal'])
+  checkOptions('options', options, ['ttl', 'onError', 'signal'])
   const { signal = new AbortController().signal, ...others } = options
   const target = settingsOf(etcd, omitUndefined(others))(key)
   try {

@@ -36,3 +36,10 @@ test('an undefined prefix is rejected, because it would select other locks', asy
   expect(() => coordination(server.client, options)).toThrow('prefix must be a string')
   expect(() => observeLeader(server.client, 'a', options)).toThrow('prefix must be a string')
 })
+
+test('an empty prefix is rejected, because it usually comes from an unset variable', async () => {
+  await using server = await startServer()
+  const error = new TypeError('prefix must not be empty: omit it to use none')
+  expect(() => coordination(server.client, { prefix: '' })).toThrow(error)
+  expect(() => observeLeader(server.client, 'a', { prefix: '' })).toThrow(error)
+})

@@ -3,6 +3,7 @@
  * zero.
  */
 import { fromBigInt, type Int64 } from '@coracle/etcd-protocol'
+import { checkOptionNames, checkPropertyNames, type NameHints } from './option-names.ts'
 
 /** The message omits the value, which may be a secret. */
 export function wrongType(name: string, expected: string, value: unknown): TypeError {
@@ -51,17 +52,18 @@ export function copyOptions<Options extends object, const Name extends string>(
 /** Throws unless the value is an object with only these properties. */
 export function checkNames(name: string, value: unknown, known: readonly string[]): void {
   checkObject(name, value)
-  for (const each of Object.keys(value))
-    if (!known.includes(each))
-      throw new TypeError(
-        `unknown property ${each} in ${name}; expected one of ${known.join(', ')}`,
-      )
+  checkPropertyNames(name, value, known)
 }
 
 /** Like `checkNames`, but an undefined option counts as omitted. */
-export function checkOptionNames(name: string, options: unknown, known: readonly string[]): void {
+export function checkOptions(
+  name: string,
+  options: unknown,
+  known: readonly string[],
+  hints?: NameHints,
+): void {
   checkObject(name, options)
-  checkNames(name, omitUndefined(options), known)
+  checkOptionNames(name, options, known, hints)
 }
 
 export function checkType(
@@ -75,6 +77,12 @@ export function checkType(
 export function text(name: string, value: unknown): string {
   if (typeof value !== 'string') throw wrongType(name, 'a string', value)
   return value
+}
+
+/** Rejects a lone surrogate. UTF-8 would replace it, and so map different strings to the same key. */
+export function wellFormed(name: string, key: string): string {
+  if (/\p{Surrogate}/u.test(key)) throw new RangeError(`${name} contains a lone surrogate`)
+  return key
 }
 
 export function flag(name: string, value: unknown = false): boolean {

@@ -5,7 +5,7 @@
  */
 export { Code } from '@coracle/etcd-protocol'
 export type { Access, Auth, Permission, Roles, Users } from './admin/auth.ts'
-export type { Alarm, Alarms, Maintenance, Status } from './admin/maintenance.ts'
+export type { Alarm, Alarms, Maintenance, SnapshotOptions, Status } from './admin/maintenance.ts'
 export type {
   AddMemberOptions,
   ListMembersOptions,

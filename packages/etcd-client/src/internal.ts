@@ -5,7 +5,14 @@
  */
 export { recognizeCopies } from '@coracle/etcd-protocol/internal'
 export { verifySnapshot } from './admin/maintenance.ts'
-export { checkType, copyOptions, omitUndefined } from './arguments.ts'
+export {
+  checkNames,
+  checkObject,
+  checkOptions,
+  checkType,
+  copyOptions,
+  omitUndefined,
+} from './arguments.ts'
 export { AbortScope, interruptible, onAbort, unlessAborted, whenAborted } from './call/abort.ts'
 export { captureContext, detached } from './call/async-context.ts'
 export {

@@ -1,9 +1,5 @@
 /** The codes of the client libraries. They do not depend on raft-core, which emits all other warnings. */
-export type WarningCode =
-  | 'BACKGROUND_ERROR'
-  | 'CALLBACK_FAILED'
-  | 'MIRROR_STOPPED'
-  | 'UNKNOWN_OPTION'
+export type WarningCode = 'BACKGROUND_ERROR' | 'CALLBACK_FAILED' | 'MIRROR_STOPPED'
 
 /**
  * Emits a process warning. It takes a string, because Node rejects an Error that was created in

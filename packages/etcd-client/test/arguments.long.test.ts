@@ -27,7 +27,7 @@ test.each<[keyof EtcdClient, unknown[], string]>([
   ['range', ['k', { order: 'desc' }], 'order must be one of'],
   ['range', ['k', { after: 'a' }], 'use pages()'],
   ['pages', ['k', { pageSize: 0 }], 'pageSize'],
-  ['watch', ['k', { revision: 3 }], 'use startRevision'],
+  ['watch', ['k', { revision: 3 }], 'did you mean startRevision?'],
   ['lease', ['10'], 'ttl must be a number'],
   ['txn', [{ if: [] }], 'unknown property if'],
   ['txn', [{ compare: [{ key: 'k', create_revision: 0 }] }], 'unknown property create_revision'],
@@ -54,7 +54,7 @@ test.each([
 
 test.each([
   ['127.0.0.1:2379', 'options must be an object'],
-  [{ hosts: 'a' }, 'unknown property hosts'],
+  [{ hosts: 'a' }, 'unknown option hosts'],
   [{ endpoints: [] }, 'at least one'],
   [{ endpoints: 'grpc://a:1' }, 'is none of'],
   [{ endpoints: 'http://root:secret@a:1' }, /^an endpoint cannot hold credentials/],

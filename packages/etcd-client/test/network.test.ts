@@ -91,7 +91,7 @@ test('throws instead of yielding a mismatched snapshot digest', async () => {
   const { etcd } = await clientOf(
     respond(framed(codecOf('etcdserverpb.SnapshotResponse').encode({ blob: new Uint8Array(64) }))),
   )
-  const chunks = etcd.snapshot()[Symbol.asyncIterator]()
+  const chunks = etcd.snapshot({ serializable: true })[Symbol.asyncIterator]()
   expect((await chunks.next()).value).toHaveLength(32)
   await expect(chunks.next()).rejects.toMatchObject({ code: Code.DATA_LOSS })
 })

@@ -133,7 +133,7 @@ test('coalesces logins and keeps the new token after a stale auth error', async 
 
 test('retries a snapshot only before the first chunk arrives', async () => {
   const { etcd, next } = scripted()
-  const chunks = etcd.snapshot()[Symbol.asyncIterator]()
+  const chunks = etcd.snapshot({ serializable: true })[Symbol.asyncIterator]()
   const second = settled(chunks.next().then(() => chunks.next()))
   await (await next()).answer(errors.stopped)
   const again = await next()

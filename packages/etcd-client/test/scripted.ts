@@ -23,6 +23,8 @@ export interface Script {
   readonly calls: readonly SeenCall[]
   /** Advances fake timers until the client makes a call, and returns that call. */
   next(): Promise<SeenCall>
+  /** Replaces the connection without failing its calls, as a member that drains does. */
+  reconnect(): void
 }
 
 export function scripted(options: ClientOptions = {}): Script {
@@ -61,6 +63,7 @@ export function scripted(options: ClientOptions = {}): Script {
   return {
     etcd,
     calls,
+    reconnect: () => current.abandon(),
     async next() {
       await vi.advanceTimersByTimeAsync(0)
       for (let timers = 0; taken === calls.length; timers++) {

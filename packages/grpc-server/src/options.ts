@@ -3,9 +3,9 @@ import type { X509Certificate } from 'node:crypto'
 import type { Socket } from 'node:net'
 import type { TlsOptions, TLSSocket } from 'node:tls'
 import { types } from 'node:util'
-import { warnUnknownOptions } from '@coracle/raft-core/checks'
+import { checkOptionNames } from '@coracle/raft-core/checks'
 import { capDelay, copyOptions } from '@coracle/raft-core/internal'
-import { copyTlsOptions, warnUnknownTlsOptions } from '@coracle/raft-core/internal/node'
+import { copyTlsOptions, checkTlsOptionNames } from '@coracle/raft-core/internal/node'
 import { checkFunction, checkStatus } from './grpc/arguments.ts'
 import type { Handler } from './grpc/call.ts'
 import type { Status } from './grpc/status.ts'
@@ -186,10 +186,10 @@ export function checkOptions(options: GrpcServerOptions): void {
   if (options.ready !== undefined && !types.isPromise(options.ready))
     throw new TypeError('ready must be a promise')
   if (options.deadlineStatus !== undefined) checkStatus('deadlineStatus', options.deadlineStatus)
-  warnUnknownOptions('grpcServer', options, OPTIONS)
-  warnUnknownOptions('limits', options.limits ?? {}, Object.keys(DEFAULTS) as (keyof GrpcLimits)[])
+  checkOptionNames('grpcServer', options, OPTIONS)
+  checkOptionNames('limits', options.limits ?? {}, Object.keys(DEFAULTS) as (keyof GrpcLimits)[])
   // A server without addresses does not use `tls`, and often shares it with another server.
-  if (options.tls && options.listen?.length) warnUnknownTlsOptions('tls', options.tls)
+  if (options.tls && options.listen?.length) checkTlsOptionNames('tls', options.tls)
 }
 
 function isObject(value: unknown): boolean {

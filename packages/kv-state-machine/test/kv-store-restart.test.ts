@@ -3,7 +3,7 @@ import { memoryDisk } from '@coracle/storage-memory'
 import { until, virtualWorld } from '@coracle/test-clock'
 import { memoryNetwork } from '@coracle/transport-memory'
 import { captureWarnings } from '@coracle/tooling-test-support/warnings'
-import { describe, expect, onTestFinished, test, vi } from 'vitest'
+import { describe, expect, onTestFinished, test } from 'vitest'
 import {
   durableKvStateMachine,
   encodeCommand,
@@ -189,13 +189,10 @@ describe('a command of a later release', () => {
   })
 })
 
-test('a misspelled option causes one warning with a suggestion', async () => {
-  const onWarning = vi.fn<(message: string) => void>()
-  const options = { onWarning, autocompaction: false }
-  await start(memoryDisk(), options)
-  expect(onWarning.mock.calls).toEqual([
-    [expect.stringContaining('did you mean autoCompaction?'), 'UNKNOWN_OPTION'],
-  ])
+test('a misspelled option is rejected with a suggestion', async () => {
+  await expect(start(memoryDisk(), { autocompaction: false } as object)).rejects.toThrow(
+    new TypeError('startKvStore: unknown option autocompaction: did you mean autoCompaction?'),
+  )
 })
 
 test('a lost log is detected before the first regular checkpoint', async () => {

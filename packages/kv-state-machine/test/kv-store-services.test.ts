@@ -414,7 +414,9 @@ describe('a mirror', () => {
     await expect(waiting).rejects.toThrow('cancelled')
     expect([clock.now, getEventListeners(abort.signal, 'abort')]).toEqual([abortedAtMs, []])
     await expect(mirror.reached(1.5)).rejects.toThrow('revision must be')
-    await expect(mirror.reached(1, { timeout: 1 } as never)).rejects.toThrow('unknown field')
+    await expect(mirror.reached(1, { timeout: 1 } as never)).rejects.toThrow(
+      'unknown option timeout',
+    )
   })
 
   test('maps each invalid byte of a key to a lone surrogate', async () => {
@@ -493,7 +495,7 @@ describe('watches', () => {
   test('invalid arguments and a closed store throw synchronously', async () => {
     const { kv } = await startCluster()
     expect(() => kv.watch('key', { startRevision: 0 })).toThrow('startRevision must be')
-    expect(() => kv.watch('key', { revision: 1 } as never)).toThrow('unknown field "revision"')
+    expect(() => kv.watch('key', { revision: 1 } as never)).toThrow('unknown option revision')
     await kv.close()
     expect(() => kv.watch('key')).toThrow('the store is closed')
   })

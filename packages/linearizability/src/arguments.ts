@@ -9,6 +9,12 @@ export function checkModel<State, Input, Output>(model: Model<State, Input, Outp
     throw new TypeError('model must have the methods step and identify, as register() has')
 }
 
+export function checkOptions(options: object): void {
+  for (const [name, value] of Object.entries(options))
+    if (name !== 'maxSteps' && value !== undefined)
+      throw new TypeError(`unknown option ${name}: did you mean maxSteps?`)
+}
+
 export function checkHistory(history: readonly Operation<unknown, unknown>[]): void {
   if (!Array.isArray(history)) throw new TypeError('history must be an array of operations')
   history.forEach(checkOperation)

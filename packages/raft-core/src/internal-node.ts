@@ -32,7 +32,7 @@ export { peerSocketOptions } from './transport/socket-options.ts'
 export {
   copyTlsOptions,
   type NodeTlsOption,
-  warnUnknownTlsOptions,
+  checkTlsOptionNames,
 } from './transport/tls-option-names.ts'
 export {
   authorizeCaller,

@@ -2,7 +2,7 @@
  * Wrappers for the layers. Each forwards every member that is not overridden. If a contract gains a
  * member, this file stops compiling until its list includes that member.
  */
-import { checkObject, warnUnknownOptions } from './arguments/checks.ts'
+import { checkObject, checkOptionNames } from './arguments/checks.ts'
 import type { Closable } from './contracts/closable.ts'
 import { type DurableStateMachine, isDurable } from './contracts/durable-state-machine.ts'
 import type { StateMachine } from './contracts/state-machine.ts'
@@ -155,7 +155,7 @@ function wrap<Contract extends object>(
   checkObject('inner', inner)
   checkObject('overrides', overrides)
   const methods = Object.entries(overrides).filter(([, value]) => typeof value === 'function')
-  warnUnknownOptions(caller, Object.fromEntries(methods), Object.keys(members))
+  checkOptionNames(caller, Object.fromEntries(methods), Object.keys(members))
   const wrapper = {} as Contract
   for (const name of Reflect.ownKeys(members) as (keyof Contract)[]) {
     const owner = overrides[name] === undefined ? inner : overrides

@@ -58,7 +58,6 @@ describe('options', () => {
     [{ preVote: false }, /preVote cannot change/],
     [{ checkQuorum: false }, /checkQuorum cannot change/],
     [{ reads: 'lease' }, /reads cannot change/],
-    [{ storage: {} }, /unknown option storage/],
   ])('rejects the runtime option change %j', (changes, message) => {
     expect(() => changeOptions(defaults, changes)).toThrow(RangeError)
     expect(() => changeOptions(defaults, changes)).toThrow(message)

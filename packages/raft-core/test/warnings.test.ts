@@ -1,18 +1,7 @@
 import { expect, test } from 'vitest'
-import { START_OPTIONS } from '../src/node/node.ts'
-import { describeUnknownOption, warnUnknownOptions } from '../src/warnings/warnings.ts'
+import { warnUnknownOptions } from '../src/warnings/warnings.ts'
 import { voters } from './support/messages.ts'
 import { World } from './support/world.ts'
-
-test.each([
-  ['tickms', ': did you mean tickMs?'],
-  ['electoinTicks', ': did you mean electionTicks?'],
-  ['members', ': did you mean membership?'],
-  ['peers', ': did you mean membership?'],
-  ['colour', ''],
-])('the suggestion for the option %s', (name, hint) => {
-  expect(describeUnknownOption(name, START_OPTIONS)).toBe(`unknown option ${name}${hint}`)
-})
 
 test('several unknown options cause one warning, and undefined values are skipped', () => {
   const warnings: string[] = []
@@ -20,14 +9,8 @@ test('several unknown options cause one warning, and undefined values are skippe
   const known = warnUnknownOptions('connect', options, ['id', 'tls'], (each) => warnings.push(each))
   expect(known).toEqual({ id: 'a' })
   expect(warnings).toEqual([
-    'connect ignores the unknown option ssl: did you mean tls?; and the unknown option colour',
+    'connect ignores the unknown option ssl: did you mean tls?; and the unknown option colour: expected id, tls',
   ])
-})
-
-test('startNode warns about a misspelled option', async () => {
-  await using world = new World()
-  const options = { membership: voters('a'), tickms: 5 }
-  expect((await world.start('a', options)).warnings).toEqual([expect.stringContaining('tickMs?')])
 })
 
 test('startNode rejects a transport for another id, unless the node has no peers', async () => {

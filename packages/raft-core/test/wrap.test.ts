@@ -1,4 +1,4 @@
-import { describe, expect, onTestFinished, test, vi } from 'vitest'
+import { describe, expect, test, vi } from 'vitest'
 import { collect } from '../src/conformance/check.ts'
 import {
   beginSnapshot,
@@ -117,14 +117,10 @@ test('close disposes the inner layer', async () => {
   expect(dispose).toHaveBeenCalledTimes(2)
 })
 
-test('a misspelt override causes a warning', () => {
-  const { process } = globalThis as unknown as { process: { emitWarning(): void } }
-  const warn = vi.spyOn(process, 'emitWarning').mockImplementation(() => {})
-  onTestFinished(() => warn.mockRestore())
-  wrapStateMachine(new ListMachine(), { aply() {} } as object)
-  expect(warn.mock.calls).toEqual([
-    [expect.stringContaining('did you mean apply?'), 'CoracleWarning', 'UNKNOWN_OPTION'],
-  ])
+test('a misspelt override is rejected', () => {
+  expect(() => wrapStateMachine(new ListMachine(), { aply() {} } as object)).toThrow(
+    new TypeError('wrapStateMachine: unknown option aply: did you mean apply?'),
+  )
 })
 
 test('wrapStateMachine rejects a durable state machine, which would lose its own snapshots', () => {

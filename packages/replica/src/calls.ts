@@ -1,5 +1,5 @@
 /** The API for calling a state machine's commands. */
-import { checkSignal, omitUndefined } from '@coracle/raft-core/checks'
+import { checkOptionNames, checkSignal } from '@coracle/raft-core/checks'
 import { isObject } from './codec/children.ts'
 import { pack } from './codec/packed.ts'
 import type { AnyMachine } from './machine.ts'
@@ -80,11 +80,9 @@ export function callsOf<Own>(
 }
 
 function checkOptions(name: string, options: CallOptions): void {
-  if (
-    !isObject(options) ||
-    Object.keys(omitUndefined(options)).some((key) => !OPTIONS.includes(key))
-  )
+  if (!isObject(options))
     throw new TypeError(`${name} takes one argument, followed by { ${OPTIONS.join(', ')} }`)
+  checkOptionNames(name, options, OPTIONS)
   const { idempotencyKey: key, signal } = options
   if (key !== undefined && (typeof key !== 'string' || key === '' || key.length > MAX_KEY_LENGTH))
     throw new TypeError(`idempotencyKey must be a string of 1 to ${MAX_KEY_LENGTH} characters`)

@@ -1,5 +1,5 @@
 /** State machine definitions: state, commands and versions. */
-import { omitUndefined } from '@coracle/raft-core/checks'
+import { checkOptionNames } from '@coracle/raft-core/checks'
 import { ReplicaError } from './errors.ts'
 import { isSchema, type Schema } from './schema.ts'
 
@@ -188,7 +188,7 @@ export class Versions {
   }
 }
 
-const FIELDS = new Set([
+const FIELDS = [
   'version',
   'initial',
   'commands',
@@ -197,14 +197,13 @@ const FIELDS = new Set([
   'onTimer',
   'previous',
   'migrate',
-])
+]
 
 function check(machine: AnyMachine | undefined): asserts machine is AnyMachine {
   if (typeof machine?.commands !== 'object')
     throw new TypeError('a machine requires initial and commands')
   const { initial, commands, previous, migrate } = machine
-  const unknown = Object.keys(omitUndefined(machine)).find((field) => !FIELDS.has(field))
-  if (unknown !== undefined) throw new TypeError(`a machine has no field ${unknown}`)
+  checkOptionNames('a machine', machine, FIELDS)
   checkFunction('initial', initial)
   for (const [name, command] of Object.entries(commands)) {
     checkFunction(`command ${name}`, command)

@@ -2,14 +2,9 @@
 import { resolve } from 'node:path'
 import { type ClusterOptions, consoleLog, type Log } from '@coracle/cluster'
 import { MEMBER_OPTIONS } from '@coracle/cluster/internal'
-import {
-  type Environment,
-  type NodeOptions,
-  resolveOptions,
-  systemEnvironment,
-} from '@coracle/raft-core'
+import { type Environment, type NodeOptions, systemEnvironment } from '@coracle/raft-core'
 import { checkFunction, omitUndefined } from '@coracle/raft-core/checks'
-import { guardLog } from '@coracle/raft-core/internal'
+import { guardLog, pickNodeOptions } from '@coracle/raft-core/internal'
 import { resolveNumbers } from '@coracle/raft-core/internal/node'
 import type { Stamp } from './state/entries.ts'
 
@@ -134,7 +129,7 @@ export function resolveSettings(options: ReplicaOptions): {
       Object.entries(omitUndefined(others)).filter(([name]) => !(name in limits)),
     ),
   }
-  const node = resolveOptions(cluster)
+  const node = pickNodeOptions(cluster)
   const electionMs = node.electionTicks * node.tickMs
   const stamp = (): Stamp => ({
     now: wallClock(),

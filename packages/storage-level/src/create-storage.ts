@@ -1,6 +1,6 @@
 import type { AllowUndefined, AsyncStorage, Closable } from '@coracle/raft-core'
 import { LevelStorage } from './level-storage.ts'
-import { directoryOpener, type LevelStorageOptions, warnOf } from './options.ts'
+import { directoryOpener, type LevelStorageOptions } from './options.ts'
 import { type SharedLevelStorage, sharedStorage } from './shared/shared-storage.ts'
 
 export interface LevelDbStorage extends AsyncStorage {
@@ -40,5 +40,5 @@ export function sharedLevelStorage(
   options: AllowUndefined<LevelStorageOptions>,
 ): SharedLevelStorage {
   const open = directoryOpener('sharedLevelStorage', options as LevelStorageOptions, true)
-  return sharedStorage(open, warnOf(options as LevelStorageOptions))
+  return sharedStorage(open)
 }

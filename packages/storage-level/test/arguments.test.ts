@@ -3,7 +3,6 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { Readable } from 'node:stream'
 import { bootstrapMembership, ORIGIN } from '@coracle/raft-core'
-import { captureWarnings } from '@coracle/tooling-test-support/warnings'
 import { beforeEach, expect, test } from 'vitest'
 import { levelStorage, sharedLevelStorage } from '../src/index.ts'
 
@@ -84,14 +83,10 @@ test('a shared storage rejects invalid arguments before it opens the directory',
   expect(await readdir(location)).toEqual([])
 })
 
-test('warns only about unknown options', () => {
-  using warnings = captureWarnings(/option/)
+test('rejects only unknown options', () => {
   const known = { location, fsync: true, createIfMissing: true, snapshotFiles: true }
-  sharedLevelStorage(known).group('a', { createIfMissing: true })
-  expect(warnings.messages).toEqual([])
-  sharedLevelStorage({ ...known, cacheSize: 1 } as never).group('a', { quota: 1 } as never)
-  expect(warnings.messages).toEqual([
-    expect.stringContaining('cacheSize'),
-    expect.stringContaining('quota'),
-  ])
+  const shared = sharedLevelStorage(known)
+  shared.group('a', { createIfMissing: true })
+  expect(() => sharedLevelStorage({ ...known, cacheSize: 1 } as never)).toThrow('option cacheSize')
+  expect(() => shared.group('a', { quota: 1 } as never)).toThrow('option quota')
 })

@@ -4,7 +4,7 @@ import { join } from 'node:path'
 import { afterEach, beforeEach, expect, test, vi } from 'vitest'
 import { CompactionSpace } from '../src/compaction-space.ts'
 import { fileSystemAt } from '../src/file-system.ts'
-import { levelStorage, sharedLevelStorage } from '../src/index.ts'
+import { levelStorage } from '../src/index.ts'
 import { LevelStorage } from '../src/level-storage.ts'
 import { directoryOpener } from '../src/options.ts'
 import { entries, writeSnapshot } from './memory-disk.ts'
@@ -19,11 +19,7 @@ beforeEach(async () => {
 })
 afterEach(() => rm(location, { recursive: true }))
 
-test('onWarning receives the warnings about unknown options', () => {
-  const options = { location, onWarning, cacheSize: 1 }
-  levelStorage(options)
-  sharedLevelStorage(options).group('a', { quota: 1 } as never)
-  expect(codes).toEqual(['UNKNOWN_OPTION', 'UNKNOWN_OPTION', 'UNKNOWN_OPTION'])
+test('onWarning must be a function', () => {
   expect(() => levelStorage({ location, onWarning: 1 as never })).toThrow('onWarning')
 })
 

@@ -1,16 +1,11 @@
 /** Graceful database shutdown. */
-import {
-  AbortScope,
-  emitWarning,
-  omitUndefined,
-  onAbort,
-  whenAborted,
-} from '@coracle/etcd-client/internal'
-import { checkLimit } from './base/checks.ts'
+import { AbortScope, onAbort, whenAborted } from '@coracle/etcd-client/internal'
+import { checkLimit, checkOptions } from './base/checks.ts'
 import { TablesError } from './base/errors.ts'
 import { Tasks } from './base/waiting.ts'
 import type { Scheduler } from './commit/scheduler.ts'
 import type { Store } from './commit/store.ts'
+import { isPlainObject } from './format/json.ts'
 import type { CloseOptions } from './options.ts'
 
 /** Delay before a slow shutdown is reported to `onError`. */
@@ -56,15 +51,10 @@ export class Shutdown {
     this.#calls.add(call)
   }
 
-  /**
-   * Closes the database. Unknown options are ignored, so that `process.on('SIGTERM', db.close)`
-   * works.
-   */
   async close(options: CloseOptions | undefined): Promise<void> {
-    const { timeoutMs = Infinity, signal, ...unknown } = options ?? {}
-    // An event listener, as in `process.on('SIGTERM', db.close)`, may receive a string.
-    for (const name of typeof options === 'object' ? Object.keys(omitUndefined(unknown)) : [])
-      emitWarning(`close ignores the unknown option ${name}`, 'UNKNOWN_OPTION')
+    // A listener, as in `process.on('SIGTERM', db.close)`, receives a string or an event.
+    if (isPlainObject(options)) checkOptions('close', options, ['timeoutMs', 'signal'])
+    const { timeoutMs = Infinity, signal }: CloseOptions = options ?? {}
     checkLimit('timeoutMs', timeoutMs, 0)
     const giveUp = (): void => this.#over.abort()
     const closed = (this.#closed ??= this.#close())

@@ -69,19 +69,23 @@ export function testWarnings(startNode: StartNode): void {
 
   test('onWarning receives the warnings about options, with their codes', async () => {
     const received: string[] = []
-    const misspelt: object = {
-      keepAlive: 1,
-      listen: { host: '127.0.0.1', port: 0, hots: '' },
-      mixed: { listen: 'tls', lisen: '' },
-      tls: { ...own, CA: '' },
-      onWarning: (message: string, code: string) => received.push(`${code} ${message}`),
-    }
-    const { transport } = await startNode('a', misspelt)
+    const { transport } = await startNode('a', {
+      tls: own,
+      onWarning: (message, code) => received.push(`${code} ${message}`),
+    })
     transport.setPeers([{ id: 'b', address: 'nonsense' }])
-    const patterns = ['lisen', 'hots', 'keepAlive', 'CA'].map((name) => `^UNKNOWN_OPTION .*${name}`)
     expect(received).toEqual(
-      [...patterns, '^TLS_OPTION', '^INVALID_ADDRESS'].map((each) => expect.stringMatching(each)),
+      ['^TLS_OPTION', '^INVALID_ADDRESS'].map((each) => expect.stringMatching(each)),
     )
+  })
+
+  test.each<[string, object]>([
+    ['keepAlive', { keepAlive: 1 }],
+    ['hots', { listen: { host: '127.0.0.1', port: 0, hots: '' } }],
+    ['lisen', { tls: own, mixed: { listen: 'tls', lisen: '' } }],
+    ['CA', { tls: { ...own, CA: '' } }],
+  ])('rejects the unknown option %s', async (name, options) => {
+    await expect(startNode('a', options)).rejects.toThrow(`unknown option ${name}`)
   })
 
   test.each(USAGE_CASES)(

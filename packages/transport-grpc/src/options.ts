@@ -1,4 +1,4 @@
-import { checkObject, checkOptional, warnUnknownOptions } from '@coracle/raft-core/checks'
+import { checkObject, checkOptional, checkOptionNames } from '@coracle/raft-core/checks'
 import { guardHttpHandler, NETWORK_OPTIONS } from '@coracle/raft-core/internal/node'
 import {
   type NetworkTransportOptions,
@@ -74,7 +74,7 @@ export interface Resolved extends ResolvedNetworkOptions<TlsMaterial> {
 export function resolveOptions(options: GrpcTransportOptions): Resolved {
   checkObject('options', options)
   const shared = resolveNetworkOptions(options)
-  warnUnknownOptions('grpcTransport', options, [...NETWORK_OPTIONS, 'onHttp'], shared.warn)
+  checkOptionNames('grpcTransport', options, [...NETWORK_OPTIONS, 'onHttp'])
   checkOptional(options, { onHttp: 'function' })
   const onHttp = options.onHttp ? guardHttpHandler(options.onHttp) : null
   return { ...shared, onHttp, incarnation: crypto.randomUUID() }

@@ -15,8 +15,8 @@ import {
   checkInteger,
   checkMethods,
   checkObject,
+  checkOptionNames,
   checkString,
-  warnUnknownOptions,
   wrongType,
 } from '@coracle/raft-core/checks'
 import { type Delay, Faults, type Rule } from './faults.ts'
@@ -74,7 +74,7 @@ export interface MemoryNetwork {
 /** Creates a network, initially without faults. */
 export function memoryNetwork(options: AllowUndefined<MemoryNetworkOptions> = {}): MemoryNetwork {
   checkObject('options', options)
-  warnUnknownOptions('memoryNetwork', options, ['environment', 'maxQueuedMessages'])
+  checkOptionNames('memoryNetwork', options, ['environment', 'maxQueuedMessages'])
   const maxQueuedMessages = options.maxQueuedMessages ?? 100_000
   checkInteger('maxQueuedMessages', maxQueuedMessages, 1)
   if (options.environment)
@@ -106,7 +106,7 @@ class Network implements MemoryNetwork, NetworkAccess {
 
   cut(a: NodeId, b: NodeId, options: { readonly oneWay?: boolean | undefined } = {}): void {
     checkGroup([a, b])
-    warnUnknownOptions('cut', options, ['oneWay'])
+    checkOptionNames('cut', options, ['oneWay'])
     this.faults.cut(a, b)
     if (options.oneWay !== true) this.faults.cut(b, a)
     // A snapshot transfer needs both directions, because the receiver acknowledges it.
@@ -135,6 +135,7 @@ class Network implements MemoryNetwork, NetworkAccess {
   }
 
   delay(delay: number | Delay): void {
+    checkOptionNames('delay', delay, ['minMs', 'maxMs'])
     const { minMs, maxMs } =
       typeof delay === 'number' ? { minMs: delay, maxMs: delay } : { ...delay }
     if (typeof minMs !== 'number' || typeof maxMs !== 'number')

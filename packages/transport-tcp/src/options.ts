@@ -1,4 +1,4 @@
-import { checkObject, checkOptional, warnUnknownOptions } from '@coracle/raft-core/checks'
+import { checkObject, checkOptional, checkOptionNames } from '@coracle/raft-core/checks'
 import { guardHttpHandler, NETWORK_OPTIONS, resolveNumbers } from '@coracle/raft-core/internal/node'
 import {
   type NetworkTransportOptions,
@@ -86,7 +86,7 @@ export function resolveOptions(options: TcpTransportOptions): Resolved {
   checkObject('options', options)
   const shared = resolveNetworkOptions(options)
   const known = [...NETWORK_OPTIONS, 'onHttp', 'maxSnapshotBufferBytes'] as const
-  warnUnknownOptions('tcpTransport', options, known, shared.warn)
+  checkOptionNames('tcpTransport', options, known)
   checkOptional(options, { onHttp: 'function' })
   const onHttp = options.onHttp ? guardHttpHandler(options.onHttp) : null
   const numbers = resolveNumbers(options, OWN_NUMBERS)

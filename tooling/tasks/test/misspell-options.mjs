@@ -4,6 +4,7 @@
  * its options, add its required arguments to `ARGUMENTS`.
  */
 import { mkdtempSync, readFileSync, writeFileSync } from 'node:fs'
+import { setTimeout } from 'node:timers/promises'
 
 const load = (module) => import(`@coracle/${module}`)
 const { memoryStateDisk } = await load('raft-core')
@@ -12,6 +13,7 @@ const { memoryStorage } = await load('storage-memory')
 const { sharedLevelStorage } = await load('storage-level')
 const { memoryNetwork } = await load('transport-memory')
 const { defineMachine } = await load('replica')
+const { register } = await load('linearizability')
 const { table, queue } = await load('tables')
 const server = await (await load('etcd-api')).startServer({ listen: ['127.0.0.1:0'] })
 const { client } = server
@@ -35,7 +37,7 @@ const task = () => {
 }
 async function* noChunks() {}
 
-/** By function or method. Other arguments before the options are a string. */
+/** By function or method. `*` stands for any owner. Other arguments before the options are a string. */
 const ARGUMENTS = {
   startNode: node,
   startKvStore: node,
@@ -51,7 +53,7 @@ const ARGUMENTS = {
     },
   ],
   sharedTransport: () => [transport()],
-  runWhileLeader: async () => [await create('raft-core', 'startNode'), task],
+  runWhileLeader: async () => [await create('raft-core', ['startNode']), task],
   copyStorage: () => [memoryStorage(), memoryStorage()],
   recoverCluster: () => [memoryStorage()],
   bootstrapFromState: () => [memoryStorage()],
@@ -63,12 +65,12 @@ const ARGUMENTS = {
   fileStorage: () => [located()],
   fileStateFiles: () => [located()],
   startMember: () => [{ ...located(), ...stateful() }],
-  saveBackup: async () => [await create('cluster', 'startMember'), `${directory()}/backup`],
-  restoreBackup: async () => [(await create('replica', 'startReplica')).backup()],
+  saveBackup: async () => [await create('cluster', ['startMember']), `${directory()}/backup`],
+  restoreBackup: async () => [(await create('replica', ['startReplica'])).backup()],
   startEmbedded: () => [located()],
   recoverEmbedded: () => [located()],
   restoreEmbedded: async () => [
-    (await create('embedded', 'startEmbedded')).member.backup(),
+    (await create('embedded', ['startEmbedded'])).member.backup(),
     located(),
   ],
   restoreEmbeddedAt: () => [{ ...located(), ...archive }],
@@ -84,11 +86,50 @@ const ARGUMENTS = {
   startBackup: () => [client, { to: archive.from }],
   requestFullBackup: () => [client],
   openBackup: () => [{ ...archive }],
-  planPutBack: async () => [client, await create('backup', 'openBackup'), { prefix: 'a' }],
-  'startMember.lead': () => [task],
-  'startReplica.lead': () => [task],
+  planPutBack: async () => [client, await create('backup', ['openBackup']), { prefix: 'a' }],
+  defineMachine: () => [{ initial: () => ({}), commands: {} }],
+  simulate: () => [{ seed: 1 }],
+  checkLinearizability: () => [register(), []],
+  openBolt: () => [() => {}],
+  checkBolt: () => [() => {}],
+  salvageKvState: () => [memoryStateDisk().open()],
+  checkTxn: () => [{ compare: [], success: [], failure: [] }],
+  '*.lead': () => [task],
+  '*.propose': () => [Uint8Array.of(1)],
+  '*.changeMembership': () => [[]],
+  '*.addMember': () => [peer],
+  '*.replaceMember': () => [{ old: 'a', replacement: { id: 'b', address: 'b' } }],
+  '*.reconfigure': () => [{}],
+  '*.lease': () => [60],
+  '*.leases.grant': () => [60],
+  '*.leases.renew': () => [1n],
+  '*.leases.revoke': () => [1n],
+  '*.leases.get': () => [1n],
+  '*.compact': () => [1],
+  '*.reached': () => [1],
+  '*.txn': () => [{}],
+  'startKvStore.add': () => ['a', 1],
+  'etcdClient.moveLeader': () => [1n],
+  '*.members.add': () => [['http://127.0.0.1:1']],
+  '*.members.promote': () => [1n],
+  '*.members.update': () => [1n, []],
+  '*.members.remove': () => [1n],
+  '*.users.add': () => [{ name: 'a', password: 'a' }],
+  '*.users.changePassword': () => [{ name: 'a', password: 'a' }],
+  '*.users.grantRole': () => [{ user: 'a', role: 'a' }],
+  '*.users.revokeRole': () => [{ user: 'a', role: 'a' }],
+  '*.grantPermission': () => ['a', { keys: 'a', access: 'read' }],
+  '*.revokePermission': () => ['a', { keys: 'a' }],
+  '*.disarm': () => [{ memberId: 1n, type: 'NOSPACE' }],
+  '*.raw.call': () => ['etcdserverpb.Maintenance/Status', {}],
+  '*.raw.stream': () => ['etcdserverpb.Maintenance/Snapshot', {}],
+  '*.raw.open': () => ['etcdserverpb.Watch/Watch'],
+  'startGroupHost.move': () => ['a', { to: 'a' }],
+  '*.upgrade': () => [machine()],
+  '*.mirror': () => ['a'],
+  readBackup: () => [machine(), noChunks()],
+  'startReplica.read': () => [task],
   'startReplica.watch': () => [task],
-  'startKvStore.lease': () => [60],
   'startGroupHost.restore': () => ['a', noChunks()],
   'coordination.lock': () => ['a', {}, task],
   'coordination.tryLock': () => ['a', {}, task],
@@ -108,54 +149,66 @@ const ARGUMENTS = {
 const NESTED = {
   tls: pem,
   tlsFiles: { key: 'key', cert: 'cert', ca: 'cert' },
-  mixed: { listen: 'tls' },
-  autoCompaction: { mode: 'revision', retention: 10 },
   backup: { to: directory() },
 }
 
 const instances = new Map()
 
-async function create(module, name) {
-  if (!instances.has(name))
-    instances.set(name, await (await load(module))[name](...((await ARGUMENTS[name]?.()) ?? [])))
-  return instances.get(name)
+/** Follows `calls` from a module, and returns the last result or property. */
+async function create(module, calls, ownerOptions) {
+  if (calls.length === 0) return await load(module)
+  const key = JSON.stringify([calls, ownerOptions])
+  if (!instances.has(key)) {
+    const owner = await create(module, calls.slice(0, -1), ownerOptions)
+    const name = calls.at(-1)
+    const args = await argumentsOf(calls)
+    if (calls.length === 1 && ownerOptions) Object.assign(args[0], ownerOptions)
+    instances.set(key, typeof owner[name] === 'function' ? await owner[name](...args) : owner[name])
+  }
+  return instances.get(key)
 }
 
-/** Returns the warnings and the error of a call whose object has additional properties. */
-async function call({ module, calls, path }, extra) {
-  const owner = await (calls.length === 1 ? load(module) : create(module, calls[0]))
-  const args = (await ARGUMENTS[calls.join('.')]?.()) ?? []
+async function argumentsOf(calls) {
+  const make = calls.map((_, at) => ARGUMENTS[(at ? '*.' : '') + calls.slice(at).join('.')])
+  return (await make.find(Boolean)?.()) ?? []
+}
+
+/** Returns the error of a call whose object has additional properties. */
+async function call({ module, calls, path, samples, ownerOptions }, extra) {
+  const owner = await create(module, calls.slice(0, -1), ownerOptions)
+  const args = await argumentsOf(calls)
   while (args.length < Number(path[0])) args.push('a')
-  const object = path.reduce((parent, name) => (parent[name] ??= { ...NESTED[name] }), args)
+  const object = path.reduce((parent, name, at) => {
+    const sample = Object.assign(structuredClone(samples[at]), NESTED[name])
+    const hasOtherShape = Array.isArray(sample) !== Array.isArray(parent[name])
+    if (typeof parent[name] !== 'object' || hasOtherShape) parent[name] = sample
+    return parent[name]
+  }, args)
   Object.assign(object, { ...extra, ...object })
   // A member uses TLS only if it has an address. This one is taken, so the member fails at once.
   if (args[path[0]].location && path[1]?.startsWith('tls'))
     Object.assign(args[path[0]], { address: server.addresses[0], founders: server.addresses })
-  const warnings = []
-  process.emitWarning = console.error = (message) => warnings.push(String(message))
-  try {
+  const use = async () => {
     const result = await owner[calls.at(-1)](...args)
-    if (warnings.length === 0) await result?.[Symbol.asyncIterator]?.().next()
+    await result?.[Symbol.asyncIterator]?.().next()
     await result?.close?.()
-    return { warnings }
-  } catch (error) {
-    return { warnings, error: String(error) }
-  } finally {
-    if (calls[1] === 'leave' || calls[1] === 'close') instances.delete(calls[0])
+    return 'no error'
   }
+  return await Promise.race([use().catch(String), setTimeout(10_000, 'no result')])
 }
 
-await (await create('backup', 'startBackup')).saved()
+await (await create('backup', ['startBackup'])).saved()
 const problems = []
-for (const [at, object] of JSON.parse(readFileSync('objects.json', 'utf8')).entries()) {
-  const typo = `typo${at}`
-  const { warnings, error } = await call(object, { [typo]: true })
-  const reports = [...warnings, error].filter((text) => text?.includes(typo))
-  if (reports.length !== 1) problems.push(`${object.title}: ${reports.length} reports (${error})`)
-  if (warnings.length === 0) continue
-  // Unlike undefined, null counts as given.
-  const declared = await call(object, Object.fromEntries(object.names.map((name) => [name, null])))
-  problems.push(...declared.warnings.filter((text) => text.includes('unknown option')))
+for (const object of JSON.parse(readFileSync('objects.json', 'utf8'))) {
+  const error = await call(object, { typo: true }).catch(String)
+  if (!/^TypeError: .*unknown (?:option|property) typo: \w/.test(error)) {
+    problems.push(`${object.title}: ${error}`)
+    continue
+  }
+  // Unlike undefined, null counts as given. The check reports the first unknown name.
+  const declared = Object.fromEntries(object.names.map((name) => [name, null]))
+  const other = await call(object, { ...declared, typo: true })
+  if (/unknown (?:option|property) (?!typo)/.test(other)) problems.push(`${object.title}: ${other}`)
 }
 writeFileSync('problems.txt', problems.join('\n'))
 process.exit(0)

@@ -13,7 +13,8 @@ export interface RangeFlags {
  * library does not allow slashes in names.
  */
 export interface QueueName {
-  readonly prefix: string
+  /** The `prefix` option, which is absent if the path has no slash. */
+  readonly scope: { readonly prefix?: string }
   readonly name: string
 }
 
@@ -53,5 +54,5 @@ export function parseName(text = ''): string {
 export function parseQueueName(what: 'a lock' | 'an election', path = ''): QueueName {
   const prefix = path.slice(0, path.lastIndexOf('/') + 1)
   if (prefix === path) throw new UsageError(`the name of ${what} must not be empty or end with /`)
-  return { prefix, name: path.slice(prefix.length) }
+  return { scope: prefix === '' ? {} : { prefix }, name: path.slice(prefix.length) }
 }

@@ -1,6 +1,6 @@
 /** Validates archive options and opens the archive. */
 import { tmpdir } from 'node:os'
-import { checkObject, checkString, omitUndefined } from '@coracle/raft-core/checks'
+import { checkObject, checkOptionNames, checkString } from '@coracle/raft-core/checks'
 import { Archive } from './archive.ts'
 import { readKey } from './key.ts'
 import { type Platform, systemPlatform } from './platform.ts'
@@ -36,11 +36,7 @@ export function checkArchiveOptions(
 ): void {
   checkObject('options', options)
   const known = [...names, 'keyFile', 'scratch', 'env']
-  const unknown = Object.keys(omitUndefined(options)).find(
-    (name) => !known.includes(name) && name !== 'platform',
-  )
-  if (unknown !== undefined)
-    throw new TypeError(`unknown option ${unknown}: valid options are ${known.join(', ')}`)
+  checkOptionNames('options', options, known, { unlisted: ['platform'] })
   for (const name of [names[0], 'keyFile', 'scratch']) {
     const value: unknown = Reflect.get(options, name)
     if (name === names[0] || value !== undefined) checkString(name, value)

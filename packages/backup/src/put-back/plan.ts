@@ -7,7 +7,7 @@ import {
   checkMethods,
   checkObject,
   checkOptional,
-  warnUnknownOptions,
+  checkOptionNames,
 } from '@coracle/raft-core/checks'
 import { toLatin1 } from '../base/bytes.ts'
 import { BackupError } from '../base/error.ts'
@@ -97,7 +97,7 @@ export async function planPutBack(
   checkMethods('client', client, ['txn', 'pages'])
   checkMethods('state', state, ['snapshot'])
   checkObject('options', options)
-  warnUnknownOptions('planPutBack', options, ['prefix', 'allowStale', 'signal'])
+  checkOptionNames('planPutBack', options, ['prefix', 'allowStale', 'signal'])
   if (typeof options.prefix !== 'string') checkBytes('prefix', options.prefix)
   checkOptional(options, { allowStale: 'boolean' })
   const { signal, allowStale = false } = options
@@ -137,7 +137,7 @@ export async function planPutBack(
     databases: databases.map(toText),
     schedules: steps.length > 0 ? await findAffectedSchedules(client, saved, prefix, signal) : [],
     apply: async (how = {}) => {
-      warnUnknownOptions('apply', how, ['signal', 'count'])
+      checkOptionNames('apply', how, ['signal', 'count'])
       return { revisionBefore: await new Writer(client, plan, how).run() }
     },
   }

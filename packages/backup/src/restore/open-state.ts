@@ -2,7 +2,7 @@
 import { etcdSnapshotPieces } from '@coracle/etcd-api/internal'
 import type { KvContents } from '@coracle/kv-state-machine'
 import { nextTurn } from '@coracle/raft-core/internal'
-import { checkInteger, checkObject, warnUnknownOptions } from '@coracle/raft-core/checks'
+import { checkInteger, checkObject, checkOptionNames } from '@coracle/raft-core/checks'
 import { scanTimeline, type Timeline } from '../archive/timelines.ts'
 import type { Clock } from '../base/clock.ts'
 import { BackupError, type Moment } from '../base/error.ts'
@@ -286,7 +286,7 @@ function toState(
     contents,
     toFirstContents: toFirst,
     async *snapshot(options) {
-      warnUnknownOptions('snapshot', options ?? {}, ['bumpRevision'])
+      checkOptionNames('snapshot', options ?? {}, ['bumpRevision'])
       const first = toFirst(options)
       const turn = (): Promise<void> => nextTurn(clock)
       for await (const { bytes } of etcdSnapshotPieces({ contents: () => first }, turn)) yield bytes

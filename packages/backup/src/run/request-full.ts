@@ -3,7 +3,7 @@ import { setTimeout } from 'node:timers/promises'
 import { coordination } from '@coracle/coordination'
 import type { CallOptions, EtcdClient } from '@coracle/etcd-client'
 import { BACKUP_KEYS } from '@coracle/etcd-protocol/internal'
-import { checkMethods, checkObject, warnUnknownOptions } from '@coracle/raft-core/checks'
+import { checkMethods, checkObject, checkOptionNames } from '@coracle/raft-core/checks'
 import { AbortScope } from '@coracle/raft-core/internal'
 import { BackupError } from '../base/error.ts'
 import { fetchStatus } from './status.ts'
@@ -28,7 +28,7 @@ export async function requestFullBackup(
 ): Promise<{ readonly revision: number }> {
   checkMethods('client', client, ['txn', 'put'])
   checkObject('options', options)
-  warnUnknownOptions('requestFullBackup', options, ['signal'])
+  checkOptionNames('requestFullBackup', options, ['signal'])
   const { signal } = options
   const { leader } = coordination(client, { prefix: BACKUP_KEYS.prefix })
   const { revision } = await client.put(FULL_REQUEST_KEY, '', { signal })

@@ -2,7 +2,7 @@
 import { coordination, type Grant } from '@coracle/coordination'
 import type { CallOptions, EtcdClient } from '@coracle/etcd-client'
 import { BACKUP_KEYS } from '@coracle/etcd-protocol/internal'
-import { checkMethods, warnUnknownOptions } from '@coracle/raft-core/checks'
+import { checkMethods, checkOptionNames } from '@coracle/raft-core/checks'
 import { openArchive } from '../archive/open.ts'
 import { type Clock, sleepOrThrow, within } from '../base/clock.ts'
 import { BackupError, describe } from '../base/error.ts'
@@ -110,9 +110,9 @@ function start(context: AgentContext): RunningBackup {
     // Bound the wait, because a hung file system call cannot be aborted.
     await waitAtMost(context.clock, ABORT_WAIT_MS, ended)
   }
-  const saved: RunningBackup['saved'] = (options = {}) => {
-    warnUnknownOptions('saved', options, ['signal'])
-    return untilSaved(context, stopped, options.signal)
+  const saved: RunningBackup['saved'] = async (options = {}) => {
+    checkOptionNames('saved', options, ['signal'])
+    return await untilSaved(context, stopped, options.signal)
   }
   return { stopped, saved, close, [Symbol.asyncDispose]: close }
 }

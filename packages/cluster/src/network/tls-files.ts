@@ -2,7 +2,7 @@
 import { createPrivateKey, X509Certificate } from 'node:crypto'
 import { readFile } from 'node:fs/promises'
 import { resolve } from 'node:path'
-import { checkObject, checkString, warnUnknownOptions } from '@coracle/raft-core/checks'
+import { checkObject, checkOptionNames, checkString } from '@coracle/raft-core/checks'
 import type { TlsMaterial } from '@coracle/transport-tcp'
 import type { Log } from '@coracle/raft-core/log'
 import { fileWatcher } from '../file-watcher.ts'
@@ -35,7 +35,7 @@ export async function openTlsFiles(
   log: Log,
 ): Promise<TlsSource> {
   checkObject('tlsFiles', files)
-  warnUnknownOptions('tlsFiles', files, ['cert', 'key', 'ca'])
+  checkOptionNames('tlsFiles', files, ['cert', 'key', 'ca'])
   const pathOf = (name: keyof TlsFiles): string => {
     checkString(`tlsFiles.${name}`, files[name])
     // Detect PEM content passed in place of a path. The file-not-found error would otherwise

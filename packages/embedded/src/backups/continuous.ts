@@ -3,7 +3,7 @@ import type { BackupOptions, RunningBackup } from '@coracle/backup'
 import { prepareBackup } from '@coracle/backup/internal'
 import type { ClusterOptions } from '@coracle/cluster'
 import type { EmbeddedServer } from '@coracle/etcd-api'
-import { checkObject, checkString } from '@coracle/raft-core/checks'
+import { checkObject, checkOptionNames, checkString } from '@coracle/raft-core/checks'
 import { copyOptions } from '@coracle/raft-core/internal'
 
 const OPTIONS = [
@@ -38,6 +38,7 @@ export async function prepareBackupAgent(
   checkObject('backup', backup)
   const { user, scratch = location, ...options } = copyOptions(backup, OPTIONS)
   if (user !== undefined) {
+    checkOptionNames('backup.user', user, ['name', 'password'])
     checkString('backup.user.name', user?.name)
     checkString('backup.user.password', user.password)
   }

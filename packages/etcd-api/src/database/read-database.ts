@@ -74,7 +74,7 @@ export async function appliedIndexOf(file: EtcdDatabaseFile): Promise<number> {
  */
 export async function describeEtcdDatabase(file: EtcdDatabaseFile): Promise<EtcdDatabaseStatus> {
   checkObject('file', file)
-  await checkBolt(file.source, file)
+  await checkBolt(file.source, { sizeBytes: file.sizeBytes })
   const { buckets, sizeBytes } = await openDatabase(file)
   requireBucket(buckets, 'key')
   const meta = await smallBucket(buckets, 'meta')
@@ -106,7 +106,7 @@ async function openDatabase(
   file: EtcdDatabaseFile,
 ): Promise<{ readonly buckets: Buckets; readonly sizeBytes: number }> {
   checkObject('file', file)
-  const { root, sizeBytes } = await openBolt(file.source, file)
+  const { root, sizeBytes } = await openBolt(file.source, { sizeBytes: file.sizeBytes })
   const buckets = new Map<string, BoltBucket>()
   for await (const entries of root.entries())
     for (const { key, bucket } of entries)

@@ -11,7 +11,7 @@ import {
   NotSentError,
 } from '@coracle/etcd-client/internal'
 import type { Environment } from '@coracle/raft-core'
-import { warnUnknownOptions } from '@coracle/raft-core/checks'
+import { checkOptionNames } from '@coracle/raft-core/checks'
 import { copyOptions } from '@coracle/raft-core/internal'
 import { stopped } from '../protocol/errors.ts'
 import type { Member } from './member.ts'
@@ -34,7 +34,7 @@ export class Clients {
   }
 
   connect(slots: readonly MemberSlot[], options: ClientOptions = {}): EtcdClient {
-    warnUnknownOptions('connect', { ...options }, CLIENT_OPTIONS)
+    checkOptionNames('connect', options, CLIENT_OPTIONS)
     return clientOver(this.#carrier(slots), {
       ...copyOptions(options, CLIENT_OPTIONS),
       environment: this.#clock,

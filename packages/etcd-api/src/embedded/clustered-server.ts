@@ -19,7 +19,7 @@ import { hasUnappliedAuthChange } from '../services/access/unapplied-auth.ts'
 import { etcdMetrics } from '../services/metrics/etcd-metrics.ts'
 import { memberIdOf } from '../protocol/ids.ts'
 import { type EtcdServerOptions, type EtcdServer, serveEtcd } from '../server/server.ts'
-import { SERVER_OPTIONS, warnUnknownServerOptions } from '../services/options/unknown-options.ts'
+import { SERVER_OPTIONS, checkServerOptionNames } from '../services/options/unknown-options.ts'
 import { Clients } from './clients.ts'
 import type { Controls } from './controls.ts'
 import { checkEmbedded, type EmbeddedOptions, type Member, publish } from './member.ts'
@@ -94,7 +94,9 @@ export async function startClusteredServer<Started extends StartedMember>(
   options: ClusteredServerOptions<Started>,
 ): Promise<ClusteredServer<Started>> {
   checkEmbedded(options)
-  warnUnknownServerOptions('startServer', options, ['parts'])
+  checkServerOptionNames('startServer', options, ['parts'], {
+    advice: { storage: 'when cluster is set, pass storage to startMember instead' },
+  })
   const {
     cluster,
     listen = [],
@@ -103,10 +105,8 @@ export async function startClusteredServer<Started extends StartedMember>(
   } = copyOptions(options, [...SERVER_OPTIONS, 'parts'])
   const others = omitUndefined(rest)
   checkFunction('cluster', cluster)
-  if ('storage' in others)
-    throw new TypeError('when cluster is set, pass storage to startMember instead')
   const { environment = systemEnvironment() } = options
-  const metrics = parts?.metrics ?? etcdMetrics(others)
+  const metrics = parts?.metrics ?? etcdMetrics({ environment })
   const stateMachine = parts?.stateMachine ?? kvStateMachine({ stopAtUnknownCommand: true })
   const started = await cluster({
     stateMachine: stateMachine.cooperative(environment),

@@ -4,7 +4,7 @@ import { systemEnvironment } from '@coracle/raft-core'
 import { checkArray, checkInteger } from '@coracle/raft-core/checks'
 import { copyOptions } from '@coracle/raft-core/internal'
 import type { EtcdId } from '../protocol/ids.ts'
-import { SERVER_OPTIONS, warnUnknownServerOptions } from '../services/options/unknown-options.ts'
+import { SERVER_OPTIONS, checkServerOptionNames } from '../services/options/unknown-options.ts'
 import { Clients } from './clients.ts'
 import { type Controls, controls } from './controls.ts'
 import { checkEmbedded, type EmbeddedOptions, type Member, publish } from './member.ts'
@@ -71,7 +71,7 @@ const MAX_MEMBERS = 9
  */
 export async function startCluster(options: StartClusterOptions = {}): Promise<EmbeddedCluster> {
   checkEmbedded(options)
-  warnUnknownServerOptions('startCluster', options, ['members'])
+  checkServerOptionNames('startCluster', options, ['members'])
   const { members: size = 3, environment = systemEnvironment() } = options
   checkInteger('members', size, 1)
   if (size > MAX_MEMBERS)

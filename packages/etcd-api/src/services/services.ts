@@ -43,7 +43,7 @@ import { serverMetrics } from './metrics/server-metrics.ts'
 import { workMetrics } from './metrics/work-metrics.ts'
 import { migrationService } from './migration/migration-service.ts'
 import { type EtcdServicesOptions, resolveOptions } from './options/options.ts'
-import { SERVER_OPTIONS, warnUnknownServerOptions } from './options/unknown-options.ts'
+import { SERVER_OPTIONS, checkServerOptionNames } from './options/unknown-options.ts'
 import { watchService } from './watch/watch-service.ts'
 import type { WatchSession } from './watch/watch-session.ts'
 
@@ -77,7 +77,7 @@ export interface EtcdServices extends AsyncDisposable {
  * is invalid.
  */
 export function createEtcdServices(options: EtcdServicesOptions): EtcdServices & Closable {
-  warnUnknownServerOptions('createEtcdServices', options)
+  checkServerOptionNames('createEtcdServices', options)
   return memberServices(options)
 }
 
@@ -93,7 +93,7 @@ export interface MemberServices extends EtcdServices, Closable {
 
 export function memberServices(options: EtcdServicesOptions): MemberServices {
   const resolved = resolveOptions(copyOptions(options, SERVER_OPTIONS))
-  const metrics = options.metrics ?? etcdMetrics(options)
+  const metrics = options.metrics ?? etcdMetrics({ environment: options.environment })
   const { registry } = metrics
   const counted = rpcMetrics(registry)
   const context = serviceContext(resolved)

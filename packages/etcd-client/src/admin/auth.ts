@@ -1,6 +1,6 @@
 /** Users, roles and their permissions. */
 import { Permission_Type } from '@coracle/etcd-protocol/wire'
-import { choice, text } from '../arguments.ts'
+import { checkOptions, choice, text } from '../arguments.ts'
 import type { Caller } from '../call/caller.ts'
 import type { CallOptions, User } from '../call/options.ts'
 import { intervalOf, type Keys, keysOf } from '../kv/keys.ts'
@@ -77,7 +77,9 @@ export function users(caller: Caller): Users {
       const user = await caller.call('etcdserverpb.Auth/UserGet', { name: nameOf(name) }, options)
       return { roles: user.roles }
     },
-    async add({ name, password }, options) {
+    async add(user, options) {
+      checkOptions('user', user, ['name', 'password'])
+      const { name, password } = user
       const request = {
         name: nameOf(name),
         password: password === null ? '' : text('password', password),
@@ -85,18 +87,24 @@ export function users(caller: Caller): Users {
       }
       await caller.call('etcdserverpb.Auth/UserAdd', request, options)
     },
-    async changePassword({ name, password }, options) {
+    async changePassword(user, options) {
+      checkOptions('user', user, ['name', 'password'])
+      const { name, password } = user
       const request = { name: nameOf(name), password: text('password', password) }
       await caller.call('etcdserverpb.Auth/UserChangePassword', request, options)
     },
     async delete(name, options) {
       await caller.call('etcdserverpb.Auth/UserDelete', { name: nameOf(name) }, options)
     },
-    async grantRole({ user, role }, options) {
+    async grantRole(grant, options) {
+      checkOptions('grant', grant, ['user', 'role'])
+      const { user, role } = grant
       const request = { user: text('user', user), role: text('role', role) }
       await caller.call('etcdserverpb.Auth/UserGrantRole', request, options)
     },
-    async revokeRole({ user, role }, options) {
+    async revokeRole(grant, options) {
+      checkOptions('grant', grant, ['user', 'role'])
+      const { user, role } = grant
       const request = { name: text('user', user), role: text('role', role) }
       await caller.call('etcdserverpb.Auth/UserRevokeRole', request, options)
     },
@@ -124,13 +132,17 @@ export function roles(caller: Caller): Roles {
     async delete(name, options) {
       await caller.call('etcdserverpb.Auth/RoleDelete', { role: nameOf(name) }, options)
     },
-    async grantPermission(name, { keys, access }, options) {
+    async grantPermission(name, permission, options) {
+      checkOptions('permission', permission, ['keys', 'access'])
+      const { keys, access } = permission
       const permType = choice('access', access, { read: READ, write: WRITE, readwrite: READWRITE })
       const request = { name: nameOf(name), perm: { ...intervalOf(keys), permType } }
       await caller.call('etcdserverpb.Auth/RoleGrantPermission', request, options)
     },
-    async revokePermission(name, { keys }, options) {
-      const request = { role: nameOf(name), ...intervalOf(keys) }
+    async revokePermission(name, permission, options) {
+      // A permission from `get` also has `access`. etcd revokes every access to the range.
+      checkOptions('permission', permission, ['keys'], { unlisted: ['access'] })
+      const request = { role: nameOf(name), ...intervalOf(permission.keys) }
       await caller.call('etcdserverpb.Auth/RoleRevokePermission', request, options)
     },
   }

@@ -82,8 +82,8 @@ export class Attempts implements Disposable {
   #end: { readonly reason: unknown } | null = null
   #interrupt: (reason: unknown) => void = () => {}
 
-  constructor(shared: Shared, options: CallOptions) {
-    checkCallOptions(options)
+  constructor(shared: Shared, options: CallOptions, names?: readonly string[]) {
+    checkCallOptions(options, names)
     const { environment, settings, login, ended } = shared
     const { signal, timeoutMs = settings.timeoutMs, waitForReady = settings.waitForReady } = options
     this.#shared = shared
@@ -96,6 +96,11 @@ export class Attempts implements Disposable {
     this.#releases.push(
       onAbort(ended, () => this.#finish(markShutdown(this.#errorOf(ended.reason as EtcdError)))),
     )
+  }
+
+  /** The connection of the latest attempt, unless that has failed. */
+  get connection(): Connection | null {
+    return this.#attempt?.connection ?? null
   }
 
   /** When the signal aborts, cancels the attempt and rejects `wait` with the abort reason. */
@@ -268,7 +273,7 @@ export class Attempts implements Disposable {
    */
   #expire(): void {
     const { timeoutMs = this.#shared.settings.timeoutMs } = this.#options
-    const connection = this.#attempt?.connection ?? null
+    const { connection } = this
     const { endpoint } = connection ?? this.#shared.carrier
     const message = `deadline exceeded: no response from ${endpoint} within ${timeoutMs} ms`
     const timeout = this.#errorOf({ code: Code.DEADLINE_EXCEEDED, message })

@@ -9,6 +9,8 @@ import { Login } from './login.ts'
 import type { Path, Request, Response } from './methods.ts'
 import type { CallOptions, Settings } from './options.ts'
 
+type Preparation = (attempts: Attempts) => Promise<void>
+
 export class Caller implements Shared {
   readonly carrier: Carrier
   readonly environment: Environment
@@ -35,28 +37,32 @@ export class Caller implements Shared {
     return this.#closed !== undefined
   }
 
-  begin(options: CallOptions = {}): Attempts {
-    return new Attempts(this, options)
+  /** `names` lists the options of a method that has more than those of every call. */
+  begin(options: CallOptions = {}, names?: readonly string[]): Attempts {
+    return new Attempts(this, options, names)
   }
 
   async call<P extends Path>(
     path: P,
     request: Request<P>,
     options?: CallOptions,
+    names?: readonly string[],
   ): Promise<Response<P>> {
-    using attempts = this.begin(options)
+    using attempts = this.begin(options, names)
     return await attempts.call(path, request)
   }
 
   /**
    * Calls a server-streaming method. Retries and the deadline apply only until the first response.
+   * `prepare` runs before each attempt, and makes a call that must reach the same member.
    */
   stream<P extends Path>(
     path: P,
     request: Request<P>,
     options?: CallOptions,
+    prepare?: Preparation,
   ): AsyncIterable<Response<P>> {
-    return interruptible((left) => this.#responses(path, request, left, options))
+    return interruptible((left) => this.#responses(path, request, left, options, prepare))
   }
 
   close(): Promise<void> {
@@ -70,13 +76,18 @@ export class Caller implements Shared {
     request: Request<P>,
     left: AbortSignal,
     options?: CallOptions,
+    prepare?: Preparation,
   ): AsyncGenerator<Response<P>, void> {
     using attempts = this.begin(options)
     attempts.endWith(left)
     let hasBegun = false
     for (;;) {
       try {
+        if (prepare) await prepare(attempts)
+        const prepared = attempts.connection
         const stream = await attempts.open(path, request)
+        if (prepare && stream.connection !== prepared)
+          throw new EtcdError(Code.UNAVAILABLE, 'the connection changed before the stream began')
         for (let next = await stream.next(); next !== null; next = await stream.next()) {
           hasBegun = true
           attempts.established()

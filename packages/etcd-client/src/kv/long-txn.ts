@@ -1,9 +1,10 @@
 /** Encodes large transactions in chunks, to avoid blocking an in-process member. */
 import type { TxnResponse } from '@coracle/etcd-protocol/wire'
+import { checkNames } from '../arguments.ts'
 import type { Caller } from '../call/caller.ts'
 import { methodOf } from '../call/methods.ts'
 import type { TracedOptions } from '../call/options.ts'
-import { type Txn, txnRequest } from './txn.ts'
+import { type Txn, TXN_PARTS, txnRequest } from './txn.ts'
 
 const PATH = 'etcdserverpb.KV/Txn'
 const OPERATIONS_PER_SLICE = 2_000
@@ -20,9 +21,10 @@ export async function sendInSlices(
   txn: Txn,
   { rest, ...options }: TracedOptions,
 ): Promise<TxnResponse> {
+  checkNames('a transaction', txn, TXN_PARTS)
   const { requests, requestType } = methodOf(PATH)
   const slices: Uint8Array[] = []
-  for (const name of ['compare', 'success', 'failure'] as const) {
+  for (const name of TXN_PARTS) {
     const list = txn[name] ?? []
     for (let at = 0; at < list.length; at += OPERATIONS_PER_SLICE) {
       const slice = txnRequest({ [name]: list.slice(at, at + OPERATIONS_PER_SLICE) })

@@ -49,9 +49,10 @@ export interface Txn {
 const { EQUAL, GREATER, LESS, NOT_EQUAL } = wire.Compare_CompareResult
 const RESULTS = { '=': EQUAL, '!=': NOT_EQUAL, '>': GREATER, '<': LESS }
 const ATTRIBUTES = ['version', 'createRevision', 'modRevision', 'lease', 'value']
+export const TXN_PARTS = ['compare', 'success', 'failure'] as const
 
 export function txnRequest(txn: Txn): Init<wire.TxnRequest> {
-  checkNames('a transaction', txn, ['compare', 'success', 'failure'])
+  checkNames('a transaction', txn, TXN_PARTS)
   const { success = [], failure = [] } = txn
   // An explicit undefined is rejected, because it would make the writes unconditional.
   const compare = 'compare' in txn ? txn.compare : []

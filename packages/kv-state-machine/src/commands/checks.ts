@@ -1,3 +1,4 @@
+import { checkOptionNames } from '@coracle/raft-core/checks'
 import { MAX_TXN_DEPTH } from './arguments.ts'
 import { toBounds, type Key, toKey } from '../engine/key.ts'
 import { finish, forEach, isBatchEnd, type Task } from '../tasks/task.ts'
@@ -29,6 +30,8 @@ export type KvCheckCode =
   | 'TOO_MANY_OPS'
   | 'DUPLICATE_KEY'
 
+const CHECK_OPTIONS = ['maxOps']
+
 export interface CheckOptions {
   /** The maximum number of comparisons or operations in a branch, nested transactions included. */
   readonly maxOps: number
@@ -50,6 +53,7 @@ export function checkDeleteRange(request: DeleteRangeRequest): KvCheckCode | nul
 
 /** Validates a transaction in the same order as etcd: structure first, then duplicate keys. */
 export function checkTxn(request: TxnRequest, options: CheckOptions): KvCheckCode | null {
+  checkOptionNames('checkTxn', options, CHECK_OPTIONS)
   return finish(checkTxnInBatches(request, options))
 }
 

@@ -1,5 +1,4 @@
-import { warnUnknownOptions } from '@coracle/raft-core/checks'
-import type { Warn } from '@coracle/raft-core/internal'
+import { checkOptionNames } from '@coracle/raft-core/checks'
 
 /** Auto-compaction options. */
 
@@ -30,10 +29,9 @@ export function checkAutoCompaction(policy: AutoCompaction): void {
   else throw new TypeError("autoCompaction.mode must be 'periodic' or 'revision'")
 }
 
-export function warnUnknownCompactionOptions(policy: AutoCompaction, warn?: Warn): void {
-  if (policy.mode === 'revision')
-    warnUnknownOptions('autoCompaction', policy, ['mode', 'retention'], warn)
-  else warnUnknownOptions('autoCompaction', policy, ['mode', 'retentionMs', 'unlessFromEtcd'], warn)
+export function checkCompactionNames(policy: AutoCompaction): void {
+  if (policy.mode === 'revision') checkOptionNames('autoCompaction', policy, ['mode', 'retention'])
+  else checkOptionNames('autoCompaction', policy, ['mode', 'retentionMs', 'unlessFromEtcd'])
 }
 
 function checkRetention(name: string, value: number, minimum: number): void {

@@ -9,7 +9,7 @@ import {
   type Stored,
   type StoredSnapshot,
 } from '@coracle/raft-core'
-import { checkMethods, checkObject } from '@coracle/raft-core/checks'
+import { checkMethods, checkObject, checkOptionNames } from '@coracle/raft-core/checks'
 import { MvccStore } from '../engine/mvcc/mvcc-store.ts'
 import type { DurableKvStateMachine } from '../machine/durable-state-machine.ts'
 import type { KvContents } from '../snapshot/contents.ts'
@@ -67,6 +67,7 @@ export async function salvageKvState(
 ): Promise<KvSalvage> {
   checkMethods('files', files, ['names', 'read'])
   checkObject('options', options)
+  checkOptionNames('salvageKvState', options, ['log', 'scratch'])
   const { log, scratch } = options
   checkMethods('log', log, ['entriesAfter'])
   checkMethods('scratch', scratch, ['loadSnapshot', 'writeSnapshot', 'adopt'])

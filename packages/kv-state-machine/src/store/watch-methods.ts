@@ -21,11 +21,11 @@ export function watchMethods(
 
   return {
     watch(keys, options = {}) {
-      checkOptions(options, 'startRevision', 'previous')
+      checkOptions(options, ['startRevision', 'previous', 'signal'])
       return watches.open(toWatch(keys, options), options.signal)
     },
     watchBatches(keys, options = {}) {
-      checkOptions(options, 'startRevision', 'previous', 'progressIntervalMs')
+      checkOptions(options, ['startRevision', 'previous', 'progressIntervalMs', 'signal'])
       const { progressIntervalMs = PROGRESS_INTERVAL_MS, signal } = options
       checkInteger('progressIntervalMs', progressIntervalMs, 1)
       return watches.openBatches({ ...toWatch(keys, options), progressIntervalMs }, signal)

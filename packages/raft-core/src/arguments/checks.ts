@@ -6,6 +6,7 @@
  */
 import { isBytes, typeOf } from './type-of.ts'
 
+export { checkOptionNames, type NameHints } from '../option-names.ts'
 export type { WarningCode } from '../warnings/warning-codes.ts'
 export { type Warn, warnUnknownOptions } from '../warnings/warnings.ts'
 

@@ -1,3 +1,4 @@
+import { checkOptionNames } from '../arguments/checks.ts'
 import type { DurableStateMachine } from '../contracts/durable-state-machine.ts'
 import type { SnapshotMeta } from '../types.ts'
 import {
@@ -60,6 +61,16 @@ export interface DurableStateMachineConformance<Disk, Result> extends DiskSuite<
 export function durableStateMachineConformance<Disk, Result>(
   suite: DurableStateMachineConformance<Disk, Result>,
 ): void {
+  checkOptionNames('durableStateMachineConformance', suite, [
+    'test',
+    'createDisk',
+    'open',
+    'removeDisk',
+    'crash',
+    'commands',
+    'unknownCommands',
+    'observe',
+  ])
   // All nodes created by the current test. They are removed when the test ends.
   const nodes: Node<Disk, Result>[] = []
   const create = (): Node<Disk, Result> => {

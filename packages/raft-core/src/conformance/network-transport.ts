@@ -2,6 +2,7 @@
  * Conformance tests for network transports, covering the transport contract and network features
  * such as TLS.
  */
+import { checkOptionNames } from '../arguments/checks.ts'
 import type { Transport } from '../contracts/transport.ts'
 import { parseAddress } from '../transport/address.ts'
 import type { NetworkTransport } from '../transport/network-transport.ts'
@@ -37,6 +38,18 @@ export type { NetworkTransportConformance } from './network-nodes.ts'
  * })
  */
 export function networkTransportConformance(conformance: NetworkTransportConformance): void {
+  checkOptionNames('networkTransportConformance', conformance, [
+    'test',
+    'open',
+    'certify',
+    'isThere',
+    'reportsDown',
+    'startProxy',
+    'unixSocketTest',
+    'vacantAddress',
+    'vacantPath',
+    'verifiesCallers',
+  ])
   const { test, open, vacantAddress } = conformance
   transportConformance({
     test,

@@ -1,3 +1,4 @@
+import { checkOptionNames } from '../arguments/checks.ts'
 import type { StateFiles } from '../contracts/state-files.ts'
 import { check, checkEqual, checkRejects, collect, rejection, seededBytes } from './check.ts'
 import { crashPoints } from './crash-points.ts'
@@ -30,6 +31,13 @@ const MORE = seededBytes(70_001, 2)
  * })
  */
 export function stateFilesConformance<Disk>(suite: StateFilesConformance<Disk>): void {
+  checkOptionNames('stateFilesConformance', suite, [
+    'test',
+    'createDisk',
+    'open',
+    'removeDisk',
+    'crash',
+  ])
   const test = diskTest(suite, suite.crash)
   writeTests(test)
   readTests(test)

@@ -1,3 +1,4 @@
+import { checkOptionNames } from '../arguments/checks.ts'
 import type { StateMachine } from '../contracts/state-machine.ts'
 import { prefetchFirst } from '../node/snapshots/snapshot-stream.ts'
 import { beginSnapshot } from '../state-machine/begin-snapshot.ts'
@@ -68,6 +69,15 @@ export interface StateMachineConformance<Result> {
  * })
  */
 export function stateMachineConformance<Result>(suite: StateMachineConformance<Result>): void {
+  checkOptionNames('stateMachineConformance', suite, [
+    'test',
+    'create',
+    'commands',
+    'unknownCommands',
+    'observe',
+    'reopen',
+    'losePower',
+  ])
   const { test, create, reopen, losePower } = suite
   const bench = applyBench(suite)
   test('durableIndex is 0 for a new state machine', async () => {

@@ -1,3 +1,4 @@
+import { checkOptionNames } from '../arguments/checks.ts'
 import type { Storage } from '../contracts/storage.ts'
 import type { TestFunction } from './check.ts'
 import { checkReplication, REPLICATION_TEST } from './replication.ts'
@@ -81,6 +82,19 @@ const QUICK_DIVISOR = 16
  * })
  */
 export function storageConformance<Disk>(suite: StorageConformance<Disk>): void {
+  checkOptionNames('storageConformance', suite, [
+    'test',
+    'createDisk',
+    'open',
+    'removeDisk',
+    'crash',
+    'createSmallDisk',
+    'damageSnapshot',
+    'exclusive',
+    'multipleDisks',
+    'openInOtherProcess',
+    'quick',
+  ])
   const test = testOn(suite, () => suite.createDisk())
   logTests(test)
   compactionTests(test)

@@ -1,4 +1,5 @@
 /** Tests for the transport contract. */
+import { checkOptionNames } from '../arguments/checks.ts'
 import type { Message } from '../messages.ts'
 import { check, checkEqual, type TestFunction } from './check.ts'
 import { checkReplication, REPLICATION_TEST } from './replication.ts'
@@ -54,6 +55,13 @@ export interface TransportConformance {
  * })
  */
 export function transportConformance(conformance: TransportConformance): void {
+  checkOptionNames('transportConformance', conformance, [
+    'test',
+    'open',
+    'floodMessages',
+    'reportsDown',
+    'vacantAddress',
+  ])
   const test: ClusterTest = (name, body) =>
     conformance.test(name, async () => {
       const cluster = await openCluster(conformance.open)

@@ -1,5 +1,5 @@
+import { checkOptionNames } from '../arguments/checks.ts'
 import type { Membership, Position } from '../types.ts'
-import { warnUnknownOptions } from '../warnings/warnings.ts'
 import type { RaftEvent, TransportEvent } from './trace.ts'
 
 /** Formats a position as `term/index`. */
@@ -108,7 +108,7 @@ const PER_COMMAND: readonly (RaftEvent | TransportEvent)['type'][] = [
 export function consoleTrace(
   options: { readonly everything?: boolean | undefined } = {},
 ): (event: RaftEvent | TransportEvent) => void {
-  warnUnknownOptions('consoleTrace', options, ['everything'])
+  checkOptionNames('consoleTrace', options, ['everything'])
   const { everything = false } = options
   return (event) => {
     // eslint-disable-next-line no-console -- this function logs to the console

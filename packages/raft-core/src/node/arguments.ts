@@ -8,8 +8,10 @@ import {
   checkInteger,
   checkMethods,
   checkObject,
+  checkOptionNames,
   checkSignal,
   checkString,
+  type NameHints,
   wrongType,
 } from '../arguments/checks.ts'
 import { encodeMembership } from '../codec/records.ts'
@@ -23,8 +25,7 @@ import {
   type NodeId,
   type Peer,
 } from '../types.ts'
-import { type Warn, warnUnknownOptions } from '../warnings/warnings.ts'
-import type { Waiting } from './requests.ts'
+import type { ReadOptions, Waiting } from './requests.ts'
 
 const MAX_ID_BYTES = 255
 
@@ -34,15 +35,34 @@ export function checkWaiting(options: Waiting): void {
   checkSignal('signal', options.signal)
 }
 
-const MORE_CALL_OPTIONS: Readonly<Record<string, readonly string[]>> = {
-  changeMembership: ['expectedIndex', 'force', 'isWanted', 'isImmediate'],
-  backup: ['consistency', 'encode'],
+interface CallNames extends NameHints {
+  readonly known: readonly string[]
 }
 
-/** Warns about the unknown options of a method. Too slow for `propose` and `read`. */
-export function warnUnknownCallOptions(method: string, options: unknown, warn?: Warn): void {
-  const known = ['signal', ...(MORE_CALL_OPTIONS[method] ?? [])]
-  warnUnknownOptions<Record<string, unknown>>(method, Object(options), known, warn)
+const ONLY_SIGNAL: CallNames = { known: ['signal'] }
+const CALL_NAMES = new Map<string, CallNames>([
+  // A proposal is at least as consistent as any read with which it shares its options.
+  [
+    'propose',
+    {
+      known: ['signal', 'isWanted'],
+      unlisted: ['isUrgent', 'isCommitEnough', 'isImmutable', 'consistency'],
+    },
+  ],
+  ['read', { known: ['signal', 'consistency'] }],
+  ['backup', { known: ['signal', 'consistency'], unlisted: ['encode'] }],
+  [
+    'changeMembership',
+    { known: ['signal', 'expectedIndex', 'force'], unlisted: ['isWanted', 'isImmediate'] },
+  ],
+])
+const CONSISTENCY_NAMES = ['maxLagMs', 'atLeast']
+
+/** Rejects the unknown options of a method of a node or a member. Does not allocate. */
+export function checkCallOptions(method: string, options: ReadOptions | undefined): void {
+  const names = CALL_NAMES.get(method) ?? ONLY_SIGNAL
+  checkOptionNames(method, options, names.known, names)
+  checkOptionNames('consistency', options?.consistency, CONSISTENCY_NAMES)
 }
 
 export function checkStorage(storage: Storage): void {
@@ -133,10 +153,12 @@ function changeFrom(name: string, change: MembershipChange): MembershipChange {
     case 'add-voter':
     case 'add-learner':
     case 'move':
+      checkOptionNames(name, change, ['type', 'peer'])
       return { type, peer: peerFrom(`${name}.peer`, change.peer) }
     case 'promote-learner':
     case 'demote-voter':
     case 'remove':
+      checkOptionNames(name, change, ['type', 'id'])
       return { type, id: idFrom(`${name}.id`, change.id) }
   }
   throw new TypeError(

@@ -1,5 +1,5 @@
 /** Runs many Raft groups over one transport. */
-import { checkMethods, checkObject, checkOptional } from '../arguments/checks.ts'
+import { checkMethods, checkObject, checkOptional, checkOptionNames } from '../arguments/checks.ts'
 import type { Closable } from '../contracts/closable.ts'
 import type { Transport } from '../contracts/transport.ts'
 import { RaftError } from '../errors.ts'
@@ -11,12 +11,7 @@ import { type Environment, systemEnvironment } from '../platform/environment.ts'
 import { resolveNumbers } from '../transport/options.ts'
 import type { AllowUndefined, NodeId, Peer } from '../types.ts'
 import { guardCallback, warnThrough } from '../warnings/callbacks.ts'
-import {
-  type OnWarning,
-  type Warn,
-  warningLimit,
-  warnUnknownOptions,
-} from '../warnings/warnings.ts'
+import { type OnWarning, type Warn, warningLimit } from '../warnings/warnings.ts'
 import { Dispatcher, type Listener, type StoppedGroup } from './dispatcher.ts'
 import { GroupTransport, type SharedState } from './group-transport.ts'
 import { Links } from './links.ts'
@@ -131,7 +126,7 @@ export function sharedTransport(
   checkObject('options', options)
   checkOptional(options, { onStoppedGroup: 'function', onWarning: 'function' })
   const warn = warnThrough(options.onWarning)
-  warnUnknownOptions('sharedTransport', options, OPTIONS, warn)
+  checkOptionNames('sharedTransport', options, OPTIONS)
   const onStopped = guardCallback(options.onStoppedGroup ?? (() => {}), (error) =>
     warn(`the onStoppedGroup callback failed: ${String(error)}`, 'CALLBACK_FAILED'),
   )

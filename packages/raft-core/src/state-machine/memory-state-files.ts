@@ -1,10 +1,9 @@
-import { checkBytes, checkInteger } from '../arguments/checks.ts'
+import { checkBytes, checkInteger, checkOptionNames } from '../arguments/checks.ts'
 import { joined } from '../codec/joined.ts'
 import type { Closable } from '../contracts/closable.ts'
 import { checkStateFileName, type StateFiles } from '../contracts/state-files.ts'
 import { RaftError } from '../errors.ts'
 import type { AllowUndefined } from '../types.ts'
-import { warnUnknownOptions } from '../warnings/warnings.ts'
 
 /**
  * Creates in-memory {@link StateFiles}, which are lost when the process exits.
@@ -41,7 +40,7 @@ export interface MemoryStateDiskOptions {
 export function memoryStateDisk(
   options: AllowUndefined<MemoryStateDiskOptions> = {},
 ): MemoryStateDisk {
-  warnUnknownOptions('memoryStateDisk', options, ['sync'])
+  checkOptionNames('memoryStateDisk', options, ['sync'])
   const files = new Map<string, Uint8Array>()
   let current: MemoryStateFiles | null = null
   return {

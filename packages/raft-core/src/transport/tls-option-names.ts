@@ -1,5 +1,5 @@
+import { checkOptionNames } from '../arguments/checks.ts'
 import { copyOptions } from '../arguments/copy-options.ts'
-import { type Warn, warnUnknownOptions } from '../warnings/warnings.ts'
 
 /** The options of Node's secure contexts, TLS servers and TLS sockets. */
 // prettier-ignore
@@ -7,12 +7,12 @@ const NODE_OPTIONS = [
   'allowHalfOpen', 'allowPartialTrustChain', 'ALPNCallback', 'ALPNProtocols', 'autoSelectFamily',
   'autoSelectFamilyAttemptTimeout', 'blockList', 'ca', 'cert', 'checkServerIdentity', 'ciphers',
   'clientCertEngine', 'crl', 'dhparam', 'ecdhCurve', 'enableTrace', 'family', 'handshakeTimeout',
-  'highWaterMark', 'honorCipherOrder', 'keepAlive', 'keepAliveInitialDelay', 'key', 'localAddress',
-  'lookup', 'maxVersion', 'minDHSize', 'minVersion', 'noDelay', 'passphrase', 'pauseOnConnect',
-  'pfx', 'privateKeyEngine', 'privateKeyIdentifier', 'pskCallback', 'pskIdentityHint',
-  'rejectUnauthorized', 'requestCert', 'requestOCSP', 'secureContext', 'secureOptions',
-  'secureProtocol', 'servername', 'session', 'sessionIdContext', 'sessionTimeout', 'sigalgs',
-  'SNICallback', 'ticketKeys', 'timeout',
+  'highWaterMark', 'hints', 'honorCipherOrder', 'keepAlive', 'keepAliveInitialDelay', 'key',
+  'localAddress', 'localPort', 'lookup', 'maxVersion', 'minDHSize', 'minVersion', 'noDelay',
+  'passphrase', 'pauseOnConnect', 'pfx', 'privateKeyEngine', 'privateKeyIdentifier', 'pskCallback',
+  'pskIdentityHint', 'rejectUnauthorized', 'requestCert', 'requestOCSP', 'secureContext',
+  'secureOptions', 'secureProtocol', 'servername', 'session', 'sessionIdContext', 'sessionTimeout',
+  'sigalgs', 'SNICallback', 'ticketKeys', 'timeout',
 ] as const
 
 /** The tests of each caller check that these names are complete. */
@@ -26,13 +26,7 @@ export function copyTlsOptions<Tls extends object>(tls: Tls, own: readonly strin
   return copyOptions(tls as object, [...own, ...NODE_OPTIONS]) as Tls
 }
 
-/** Warns about names that neither Node nor the caller knows. Node would ignore them silently. */
-export function warnUnknownTlsOptions(
-  name: string,
-  tls: object,
-  own: readonly string[] = [],
-  warn?: Warn,
-): void {
-  const known = [...own, ...NODE_OPTIONS]
-  warnUnknownOptions(name, tls as Record<string, unknown>, known, warn)
+/** Rejects names that neither Node nor the caller knows. Node would ignore them silently. */
+export function checkTlsOptionNames(name: string, tls: object, own: readonly string[] = []): void {
+  checkOptionNames(name, tls, [...own, ...NODE_OPTIONS])
 }

@@ -26,9 +26,15 @@ test.each(['trace', 'onWarning'])(
   async (name) => {
     const warnings = captureWarnings()
     await using world = new World()
-    const options = { membership: voters('a'), tickms: 5, [name]: rejects }
+    const options = { membership: voters('a'), [name]: rejects }
     const { node } = await world.start('a', options)
     expect(node.status().role).toBe('leader')
+    // A member with an empty ID causes a warning.
+    const peer = { id: '', address: 'b' }
+    await Promise.allSettled([
+      node.changeMembership([{ type: 'add-learner', peer }]),
+      world.settle(),
+    ])
     expect(warnings).toEqual([`the ${name} callback failed: Error: bug`])
   },
 )

@@ -88,7 +88,6 @@ describe('reconfigure', () => {
     [{ electionTicks: 1 }, 'heartbeatTicks'],
     [{ reads: 'lease' }, 'reads'],
     [{ checkQuorum: false }, 'checkQuorum'],
-    [{ id: 'z' }, 'id'],
   ])('rejects %j with a RangeError that names the option', async (changes, name) => {
     await using world = await World.of(ids)
     const { node } = world.at('a')

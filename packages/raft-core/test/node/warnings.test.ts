@@ -182,13 +182,6 @@ test('a restore that hangs is reported once', async () => {
   expect(warnings).toEqual(once(/what the restore method is waiting for/))
 })
 
-test('unknown options that alternate are each reported once', async () => {
-  await using world = await World.of(['a'])
-  const { node, warnings } = world.at('a')
-  for (const name of 'xyxy') await Promise.all([node.snapshot({ [name]: 1 }), world.settle()])
-  expect(warnings).toHaveLength(2)
-})
-
 test.each([
   [undefined, /apply method returned no array/],
   [[], /apply method returned an array of length 0 for a batch of 1/],

@@ -25,17 +25,25 @@ test.each<[string, PeerTls, PeerTls, PeerTls]>([
   expect(mergeTls(current, renewal)).toEqual(expected)
 })
 
-test.each<[object, string, string]>([
-  [{ CA: '' }, 'did you mean ca?', 'UNKNOWN_OPTION'],
-  [{ certificate: '' }, 'did you mean cert?', 'UNKNOWN_OPTION'],
-  [{ ca: ['pki/ca.crt'] }, 'tls.ca is not in PEM format', 'TLS_OPTION'],
-])('%j causes a warning', (tls, warning, code) => {
+test.each<[object, string]>([
+  [{ CA: '' }, 'tls: unknown option CA: did you mean ca?'],
+  [
+    { whenCalling: { certificate: '' } },
+    'tls.whenCalling: unknown option certificate: did you mean cert?',
+  ],
+])('%j is rejected', (tls, message) => {
+  expect(() => checkTlsTypes(tls)).toThrow(new TypeError(message))
+})
+
+test('a path in place of PEM causes a warning', () => {
   const { process } = globalThis as unknown as { process: { emitWarning(): void } }
   const warn = vi.spyOn(process, 'emitWarning').mockImplementation(() => {})
   onTestFinished(() => warn.mockRestore())
   const valid = { ciphers: 'any', key: '-----BEGIN PRIVATE KEY-----' }
-  checkTlsTypes({ ...tls, ...valid })
-  expect(warn.mock.calls).toEqual([[expect.stringContaining(warning), 'CoracleWarning', code]])
+  checkTlsTypes({ ca: ['pki/ca.crt'], ...valid })
+  expect(warn.mock.calls).toEqual([
+    [expect.stringContaining('tls.ca is not in PEM format'), 'CoracleWarning', 'TLS_OPTION'],
+  ])
 })
 
 test('verifyCallerHost is rejected if no certificate is requested', () => {

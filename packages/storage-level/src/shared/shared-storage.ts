@@ -1,6 +1,6 @@
 import { type AsyncStorage, type Closable, RaftError } from '@coracle/raft-core'
-import { checkGroupName, type GroupCatalog, type Warn } from '@coracle/raft-core/internal'
-import { checkObject, checkOptional, warnUnknownOptions } from '@coracle/raft-core/checks'
+import { checkGroupName, type GroupCatalog } from '@coracle/raft-core/internal'
+import { checkObject, checkOptional, checkOptionNames } from '@coracle/raft-core/checks'
 import { Database, type Keyspace } from '../database.ts'
 import type { Engine } from '../engine.ts'
 import type { FileSystem } from '../file-system.ts'
@@ -48,10 +48,7 @@ export interface SharedLevelStorage extends AsyncDisposable, Closable {
   readonly catalog?: GroupCatalog
 }
 
-export function sharedStorage(
-  openDatabase: () => Promise<Keyspace>,
-  warn?: Warn,
-): SharedLevelStorage {
+export function sharedStorage(openDatabase: () => Promise<Keyspace>): SharedLevelStorage {
   let opening: Promise<SharedDirectory> | null = null
   let closing: Promise<void> | null = null
   let opened: SharedDirectory | null = null
@@ -80,7 +77,7 @@ export function sharedStorage(
     group(name, options = {}) {
       checkGroupName(name)
       checkObject('options', options)
-      warnUnknownOptions('group', options, ['createIfMissing'], warn)
+      checkOptionNames('group', options, ['createIfMissing'])
       checkOptional(options, { createIfMissing: 'boolean' })
       const { createIfMissing = true } = options
       return new LevelStorage(async () => (await open()).openGroup(name, createIfMissing))

@@ -1,20 +1,14 @@
 /** Runtime argument validation. */
-import { checkType } from '@coracle/etcd-client/internal'
+import {
+  checkNames,
+  checkOptions as checkDefinedOptions,
+  checkType,
+} from '@coracle/etcd-client/internal'
 
-/** Rejects unknown options, such as a misspelt `unique`, instead of silently ignoring them. */
-export function checkOptions(name: string, options: unknown, known?: readonly string[]): void {
-  if (typeof options !== 'object' || options === null || Array.isArray(options))
-    throw new TypeError(`${name} must be an object`)
-  for (const each in options)
-    if (known?.includes(each) === false && !countsAsOmitted(Reflect.get(options, each), known))
-      throw new TypeError(
-        `unknown property ${each} in ${name}; valid properties are ${known.join(', ')}`,
-      )
-}
-
-/** Among options that select rows, an undefined value may be a misspelt and missing bound. */
-function countsAsOmitted(value: unknown, known: readonly string[]): boolean {
-  return value === undefined && !known.includes('from')
+/** Rejects unknown options. Among options that select rows, even an undefined one may be a misspelt bound. */
+export function checkOptions(name: string, options: unknown, known: readonly string[]): void {
+  if (known.includes('from')) checkNames(name, options, known)
+  else checkDefinedOptions(name, options, known)
 }
 
 export function checkInteger(name: string, value: number, min: number): void {

@@ -1,5 +1,5 @@
 /** Table definitions and the public table API. */
-import { checkType } from '@coracle/etcd-client/internal'
+import { checkObject, checkType } from '@coracle/etcd-client/internal'
 import { checkOptions } from '../base/checks.ts'
 import type { Key, Scalar } from '../format/keys.ts'
 import { checkIndex, type IndexDeclaration } from './index-options.ts'
@@ -291,7 +291,7 @@ export function table<
   const { key, schema, indexes = {} as Indexes, removedFields, expiresAt } = options
   checkSchema('key', key)
   checkSchema('schema', schema)
-  checkOptions('indexes', indexes)
+  checkObject('indexes', indexes)
   for (const [name, index] of Object.entries(indexes)) checkIndex(name, index)
   if (expiresAt !== undefined) checkType('expiresAt', expiresAt, 'string')
   const copy = structuredClone(indexes) as Declared<Indexes>

@@ -1,5 +1,5 @@
 import { RaftError, type RaftNode, type ReadOptions, type Waiting } from '@coracle/raft-core'
-import { AbortScope, warnUnknownCallOptions } from '@coracle/raft-core/internal'
+import { AbortScope, checkCallOptions } from '@coracle/raft-core/internal'
 import type { Health } from '../../health.ts'
 import { type MemberContext, succeeds } from '../../member/context.ts'
 import { LazyStream } from '../../member/lazy-stream.ts'
@@ -103,7 +103,7 @@ async function* readBackup(
   options: ReadOptions,
   ended: AbortSignal,
 ): AsyncGenerator<Uint8Array, void> {
-  warnUnknownCallOptions('backup', options)
+  checkCallOptions('backup', options)
   const { consistency = 'linearizable' } = options
   using scope = new AbortScope(ended, options.signal)
   const { signal } = scope

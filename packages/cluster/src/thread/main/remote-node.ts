@@ -8,9 +8,9 @@ import type {
   Term,
 } from '@coracle/raft-core'
 import {
+  checkCallOptions,
   checkWaiting,
   stoppedStatus,
-  warnUnknownCallOptions,
   Watchers,
 } from '@coracle/raft-core/internal'
 import { checkBytes } from '@coracle/raft-core/checks'
@@ -73,7 +73,7 @@ export function remoteNode<Result>(
     waiting: MembershipChangeOptions = {},
   ): Promise<Value> =>
     requests.run('operations', waiting, (signal) => {
-      warnUnknownCallOptions(name, waiting)
+      checkCallOptions(name, waiting)
       const { expectedIndex, force, isImmediate } = waiting
       const call = clone(`an argument of ${name}`, {
         name,
@@ -91,6 +91,7 @@ export function remoteNode<Result>(
     id: status().id,
     async propose(command, options = {}) {
       checkBytes('command', command)
+      checkCallOptions('propose', options)
       return await requests.run(
         'proposals',
         options,
@@ -100,6 +101,7 @@ export function remoteNode<Result>(
     },
     read: (options = {}) =>
       requests.run('reads', options, (signal) => {
+        checkCallOptions('read', options)
         const { consistency = 'linearizable' } = options
         return worker.call('read', clone('consistency', consistency), signal)
       }),
@@ -107,12 +109,12 @@ export function remoteNode<Result>(
     readLog: (from) => requests.run('operations', {}, () => worker.call('readLog', from)),
     snapshot: (waiting = {}) =>
       requests.run('operations', waiting, (signal) => {
-        warnUnknownCallOptions('snapshot', waiting)
+        checkCallOptions('snapshot', waiting)
         return worker.call('snapshot', machine.appliedIndex, signal)
       }),
     reconfigure: (changes, waiting = {}) =>
       requests.run('operations', waiting, async (signal) => {
-        warnUnknownCallOptions('reconfigure', waiting)
+        checkCallOptions('reconfigure', waiting)
         requests.options = await worker.call('reconfigure', clone('changes', changes), signal)
         return { ...requests.options }
       }),
@@ -124,7 +126,7 @@ export function remoteNode<Result>(
     status,
     watch(waiting = {}) {
       checkWaiting(waiting)
-      warnUnknownCallOptions('watch', waiting)
+      checkCallOptions('watch', waiting)
       return watchers.watch(status, waiting)
     },
     stopped,

@@ -1,5 +1,6 @@
 /** Creates a member's Prometheus metrics. */
 import { type Environment, systemEnvironment } from '@coracle/raft-core'
+import { checkOptionNames } from '@coracle/raft-core/checks'
 import { Registry } from 'prom-client'
 import type { EtcdMetrics } from '../options/metrics.ts'
 import { applyTimes } from './apply-metrics.ts'
@@ -12,7 +13,10 @@ import { processMetrics } from './process-metrics.ts'
 import { raftCounts, raftEventMetrics } from './raft-metrics.ts'
 import { storageTimes } from './storage-metrics.ts'
 
-export function etcdMetrics(options: { readonly environment?: Environment } = {}): EtcdMetrics {
+export function etcdMetrics(
+  options: { readonly environment?: Environment | undefined } = {},
+): EtcdMetrics {
+  checkOptionNames('etcdMetrics', options, ['environment'])
   const { environment = systemEnvironment() } = options
   const registry = new Registry()
   const now = (): number => environment.now()

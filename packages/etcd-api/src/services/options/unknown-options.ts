@@ -1,5 +1,5 @@
-import { warnUnknownCompactionOptions } from '@coracle/kv-state-machine/internal'
-import { warnUnknownOptions } from '@coracle/raft-core/checks'
+import { checkCompactionNames } from '@coracle/kv-state-machine/internal'
+import { checkOptionNames, type NameHints } from '@coracle/raft-core/checks'
 import { LIMIT_NAMES } from './limits.ts'
 import type { EtcdServicesOptions } from './options.ts'
 
@@ -15,24 +15,32 @@ export const SERVER_OPTIONS = [
   'shutdownTimeoutMs', 'slowRequests', 'stateMachine', 'statistics', 'tickMs', 'tls',
 ] as const
 
-/** Warns about unknown names at every depth. `own` lists the options that only `caller` has. */
-export function warnUnknownServerOptions(
+/** Rejects unknown names at every depth. `own` lists the options that only `caller` has. */
+export function checkServerOptionNames(
   caller: string,
   options: object,
   own: readonly string[] = [],
+  hints?: NameHints,
 ): void {
-  check(caller, options, [...own, ...SERVER_OPTIONS])
+  checkOptionNames(caller, options, [...own, ...SERVER_OPTIONS], hints)
   const { auth, autoCompaction, cluster, limits, member }: Partial<EtcdServicesOptions> =
     Object(options)
-  check('auth', auth, ['tokens', 'tokenTtlMs', 'bcryptCost', 'clientCertificates', 'environment'])
-  check('auth.tokens', auth?.tokens, ['method', 'publicKey', 'privateKey', 'ttlMs'])
-  check('cluster', cluster, ['id', 'findId', 'peerUrls', 'strictReconfigCheck', 'maxLearners'])
-  check('limits', limits, LIMIT_NAMES)
-  check('member', member, ['id'])
-  if (typeof autoCompaction?.mode === 'string') warnUnknownCompactionOptions(autoCompaction)
-}
-
-function check(name: string, options: unknown, known: readonly string[]): void {
-  if (typeof options === 'object' && options !== null)
-    warnUnknownOptions(name, options as Record<string, unknown>, known)
+  checkOptionNames('auth', auth, [
+    'tokens',
+    'tokenTtlMs',
+    'bcryptCost',
+    'clientCertificates',
+    'environment',
+  ])
+  checkOptionNames('auth.tokens', auth?.tokens, ['method', 'publicKey', 'privateKey', 'ttlMs'])
+  checkOptionNames('cluster', cluster, [
+    'id',
+    'findId',
+    'peerUrls',
+    'strictReconfigCheck',
+    'maxLearners',
+  ])
+  checkOptionNames('limits', limits, LIMIT_NAMES)
+  checkOptionNames('member', member, ['id'])
+  if (typeof autoCompaction?.mode === 'string') checkCompactionNames(autoCompaction)
 }

@@ -6,13 +6,15 @@ import {
   checkMethods,
   checkObject,
   checkOptional,
+  checkOptionNames,
   wrongType,
 } from '../../arguments/checks.ts'
 import { idFrom, peersFrom } from '../../node/arguments.ts'
+import { checkPropertyNames } from '../../option-names.ts'
 import { processOf } from '../../shared-transport/replica-id.ts'
 import type { NodeId, Peer } from '../../types.ts'
 import { warnThrough } from '../../warnings/callbacks.ts'
-import { describeUnknownOption, type Warn, warnUnknownOptions } from '../../warnings/warnings.ts'
+import { type Warn } from '../../warnings/warnings.ts'
 import type { GroupHostOptions, GroupSelection, HostedGroup, Move } from '../contract.ts'
 
 /** Leaves space for a generation within the 255 bytes of a node id. */
@@ -42,6 +44,7 @@ export function checkHostOptions<Group extends HostedGroup>(
   options: GroupHostOptions<Group>,
 ): Warn {
   checkObject('options', options)
+  checkOptionNames('startGroupHost', options, OPTIONS)
   checkMethods('transport', options.transport, ['start', 'setPeers', 'send', 'sendSnapshot'])
   checkFunction('start', options.start)
   checkOptional(options, {
@@ -56,9 +59,7 @@ export function checkHostOptions<Group extends HostedGroup>(
     throw wrongType('allowRollback', 'a boolean, or a label such as a date', allowRollback)
   if (unloadAfterMs !== undefined) checkInteger('unloadAfterMs', unloadAfterMs, MIN_UNLOAD_MS)
   if (maxLoadedGroups !== undefined) checkInteger('maxLoadedGroups', maxLoadedGroups, 1)
-  const warn = warnThrough(options.onWarning)
-  warnUnknownOptions('startGroupHost', options, OPTIONS, warn)
-  return warn
+  return warnThrough(options.onWarning)
 }
 
 export function processesFrom(peers: readonly Peer[]): readonly Peer[] {
@@ -73,16 +74,10 @@ export function processesFrom(peers: readonly Peer[]): readonly Peer[] {
   return processes
 }
 
-/** A call that cannot be undone must not ignore a misspelt option. */
-export function checkNames(options: object, known: readonly string[]): void {
-  const unknown = Object.keys(options).find((name) => !known.includes(name))
-  if (unknown !== undefined) throw new TypeError(describeUnknownOption(unknown, known))
-}
-
 /** A misspelt or undefined `to` must not turn a move into a removal. */
 export function moveFrom(move: Move): Move {
   checkObject('move', move)
-  checkNames(move, ['from', 'to', 'members'])
+  checkPropertyNames('move', move, ['from', 'to', 'members'])
   if ('members' in move) {
     if (Object.keys(move).length > 1) throw new RangeError('members excludes from and to')
     return { members: membersFrom(move.members) }

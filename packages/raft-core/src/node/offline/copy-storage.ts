@@ -1,6 +1,6 @@
+import { checkOptionNames } from '../../arguments/checks.ts'
 import type { Storage, Stored } from '../../contracts/storage.ts'
 import { assert, RaftError } from '../../errors.ts'
-import { warnUnknownOptions } from '../../warnings/warnings.ts'
 import { checkStorage, checkWaiting } from '../arguments.ts'
 import type { Waiting } from '../requests.ts'
 import { untilAborted } from '../snapshots/snapshot-stream.ts'
@@ -46,7 +46,7 @@ export async function copyStorage(
   checkStorage(from)
   checkStorage(to)
   checkWaiting(options)
-  warnUnknownOptions('copyStorage', options, ['signal'])
+  checkOptionNames('copyStorage', options, ['signal'])
   if (from === to) throw new TypeError('the source and the target must be different storages')
   const signal = options.signal ?? new AbortController().signal
   signal.throwIfAborted()

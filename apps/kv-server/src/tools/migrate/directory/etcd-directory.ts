@@ -83,7 +83,7 @@ async function probeLock(file: FileHandle): Promise<'held' | 'free' | 'unknown'>
 
 async function readMemberIds(database: EtcdDatabaseFile): Promise<readonly bigint[]> {
   const decodeKey = ({ key }: BoltEntry): string => Buffer.from(key).toString()
-  const { root } = await openBolt(database.source, database)
+  const { root } = await openBolt(database.source, { sizeBytes: database.sizeBytes })
   const members = (await readEntries(root)).find((entry) => decodeKey(entry) === 'members')?.bucket
   return members ? (await readEntries(members)).map((entry) => BigInt(`0x${decodeKey(entry)}`)) : []
 }
