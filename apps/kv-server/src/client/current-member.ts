@@ -10,15 +10,11 @@ import {
 import { notSupportedForLearner } from '@coracle/etcd-protocol/errors'
 import { withEndpoint } from '../base/member-endpoint.ts'
 import { isEtcdError } from './failure.ts'
-import { warn } from './output.ts'
 
 /** Each endpoint is queried this long before the next, so that their order counts, but a silent one delays little. */
 const HEAD_START_MS = 250
 
-/**
- * Returns a client of a member that has all acknowledged writes, which the caller must close. If only one
- * endpoint is given, accepts it without a quorum, because its data may be all that is left.
- */
+/** Returns a client of a member that has all acknowledged writes, which the caller must close. */
 export async function findCurrentMember(clientOptions: EtcdClientOptions): Promise<EtcdClient> {
   const endpoints = [clientOptions.endpoints ?? []].flat()
   const members = endpoints.map((endpoint) => etcdClient(withEndpoint(clientOptions, endpoint)))
@@ -38,14 +34,12 @@ export async function findCurrentMember(clientOptions: EtcdClientOptions): Promi
     const reached = errors.filter((error) => !isUnreachable(error))
     const other = reached.length === 0 ? errors[0] : reached.find((error) => !mayBeStale(error))
     if (other !== undefined) throw other
-    if (members.length > 1)
-      throw new Error(
-        `no endpoint has a quorum, so no snapshot was saved (${reached[0]?.message}). ` +
-          'To save data that may be stale, pass only one endpoint. A login with a password always needs a quorum',
-        { cause: failures },
-      )
-    warn('the member has not confirmed that it has a quorum, so its data may be stale')
-    return (chosen = members[0] as EtcdClient)
+    throw new Error(
+      `no endpoint is a voter with a quorum, so no snapshot was saved (${reached[0]?.message}). ` +
+        'To save the data of a learner or of a member without a quorum, which may be stale, run ' +
+        '`coracle snapshot save --consistency=s`. A login with a password always needs a quorum',
+      { cause: failures },
+    )
   } finally {
     found.abort()
     await Promise.all(members.filter((each) => each !== chosen).map((each) => each.close()))

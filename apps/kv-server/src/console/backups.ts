@@ -32,7 +32,7 @@ export class Backups {
       if (toFailure(error).reason !== 'unavailable') throw error
       throw new ConsoleError(
         'unavailable',
-        'The member has no quorum, so its data may be stale. To save it anyway, run `coracle snapshot save` with only its endpoint.',
+        'The member has no quorum, so its data may be stale. To save it anyway, run `coracle snapshot save --consistency=s` with its endpoint.',
       )
     })
     const stop = new AbortController()

@@ -271,7 +271,7 @@ describe.runIf(isInstalled('etcdctl'))('etcdctl', () => {
   })
 })
 
-test('snapshot save skips a member without a quorum, unless it is the only endpoint', async () => {
+test('snapshot save skips a member without a quorum, unless --consistency=s is given', async () => {
   await using other = await startCluster({ size: 2 })
   const [isolated, gone] = other.members as [TestMember, TestMember]
   await gone.kill()
@@ -287,9 +287,13 @@ test('snapshot save skips a member without a quorum, unless it is the only endpo
   const written = await member(0).client.put('saved', '')
   expect(save(isolated, gone)).toMatchObject({
     status: 1,
-    stderr: expect.stringContaining('no endpoint has a quorum'),
+    stderr: expect.stringContaining('no endpoint is a voter with a quorum'),
   })
-  expect(save(isolated)).toMatchObject({ status: 0, stderr: expect.stringContaining('stale') })
+  expect(save(isolated)).toMatchObject({
+    status: 1,
+    stderr: expect.stringContaining('snapshot save --consistency=s'),
+  })
+  expect(run('save', file, `--endpoints=${isolated.address}`, '--consistency=s').status).toBe(0)
   expect(save(isolated, member(1)).status).toBe(0)
   expect(revision()).toBeGreaterThanOrEqual(written.revision)
   await using client = etcdClient({
