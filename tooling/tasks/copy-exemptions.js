@@ -59,6 +59,7 @@ const INDEPENDENT = {
     'listenersBySignal',
     'processLimit',
     'processLookups',
+    'samples',
     'scratch',
     'shortText',
     'used',

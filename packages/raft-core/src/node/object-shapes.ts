@@ -8,7 +8,7 @@
  */
 import { Reader, Writer } from '../codec/bytes.ts'
 import { decodeMessage, encodeMessage } from '../codec/messages.ts'
-import { createEntry } from '../create-entry.ts'
+import { createEntry } from '../codec/create-entry.ts'
 import type { Message } from '../messages.ts'
 import { ORIGIN } from '../types.ts'
 import { MetricRecorder } from './metrics/recorder.ts'

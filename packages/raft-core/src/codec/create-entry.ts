@@ -1,5 +1,5 @@
-import type { Mutable } from './codec/mutable.ts'
-import type { Entry, EntryType, LogIndex, Term } from './types.ts'
+import type { Mutable } from './mutable.ts'
+import type { Entry, EntryType, LogIndex, Term } from '../types.ts'
 
 /**
  * Creates an entry without an object literal. **This relies on V8's heuristics,** and only affects speed.
