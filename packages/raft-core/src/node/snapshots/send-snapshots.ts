@@ -315,7 +315,7 @@ export class SnapshotSender {
 
   async #read(sending: Sending, base?: Uint8Array): Promise<AsyncIterable<Uint8Array>> {
     const snapshot = await this.#parts.snapshots.read(base).catch((error: unknown) => {
-      sending.source = { ...UNREAD, hasFailed: () => true }
+      this.#endOffer(sending, { ...UNREAD, hasFailed: () => true })
       throw error
     })
     if (snapshot === null) throw new Error(REPLACED)
@@ -324,8 +324,14 @@ export class SnapshotSender {
       source.close()
       throw new Error(sending.isOver ? ENDED : REPLACED)
     }
-    sending.source = source
+    this.#endOffer(sending, source)
     sending.totalBytes = snapshot.bytes
     return source.chunks
+  }
+
+  /** An offer postpones the next snapshot, which may now be due. */
+  #endOffer(sending: Sending, source: Sending['source']): void {
+    sending.source = source
+    this.#parts.scheduler.request()
   }
 }

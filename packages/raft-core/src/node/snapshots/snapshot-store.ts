@@ -1,5 +1,6 @@
 import type { LogIndex, Position, SnapshotMeta } from '../../types.ts'
 import type { Counter } from './snapshot-stream.ts'
+import type { Scheduler } from '../scheduling/scheduler.ts'
 import type { SnapshotInterval, StateSnapshots } from './state-snapshots.ts'
 
 /** A partially received snapshot, kept so that the leader can resume the transfer. */
@@ -12,6 +13,7 @@ export interface Unfinished extends Readonly<Counter> {
 /** Manages a node's snapshots (§7). Only one write runs at a time. */
 export class SnapshotStore {
   readonly #snapshots: StateSnapshots
+  readonly #scheduler: Scheduler
   #newest: SnapshotMeta | null
   #interval: SnapshotInterval
   #unfinished: Unfinished | null = null
@@ -20,9 +22,11 @@ export class SnapshotStore {
 
   constructor(
     snapshots: StateSnapshots,
+    scheduler: Scheduler,
     newest: { readonly meta: SnapshotMeta | null; readonly interval: SnapshotInterval },
   ) {
     this.#snapshots = snapshots
+    this.#scheduler = scheduler
     this.#newest = newest.meta
     this.#interval = newest.interval
   }
@@ -112,6 +116,8 @@ export class SnapshotStore {
       return await work
     } finally {
       this.#writing = null
+      // The next snapshot may have become due in the meantime.
+      this.#scheduler.request()
     }
   }
 }

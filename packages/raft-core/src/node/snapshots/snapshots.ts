@@ -58,7 +58,7 @@ export class Snapshots {
     this.#scheduler = parts.scheduler
     this.#lifetime = parts.lifetime
     const { signal } = parts.lifetime
-    const store = new SnapshotStore(parts.snapshots, parts.newest)
+    const store = new SnapshotStore(parts.snapshots, parts.scheduler, parts.newest)
     const retention = new LogRetention(parts)
     const sender = new SnapshotSender({ ...parts, store, retention })
     const receiver = new SnapshotReceiver({ ...parts, store, restorer: parts.applier, signal })
