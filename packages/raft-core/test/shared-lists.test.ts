@@ -3,6 +3,7 @@ import { expect, test } from 'vitest'
 import { decodeMessage, encodeMessage } from '../src/codec/index.ts'
 import type { AppendEntries } from '../src/messages.ts'
 import { appendEntries } from './support/messages.ts'
+import { server } from './support/server.ts'
 import { World } from './support/world.ts'
 
 test('decoded messages without entries do not share a list', () => {
@@ -24,4 +25,13 @@ test('sent messages share no empty list', async () => {
     .filter((list) => list?.length === 0)
   expect(lists.length).toBeGreaterThan(1)
   expect(new Set(lists).size).toBe(lists.length)
+})
+
+test('effects do not change after they are returned', () => {
+  const node = server()
+  const effects = node.input((raft) => raft.effects())
+  const copy = structuredClone(effects)
+  node.lead()
+  node.readIndex(1)
+  expect(effects).toEqual(copy)
 })

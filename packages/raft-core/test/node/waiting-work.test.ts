@@ -53,3 +53,43 @@ test('a snapshot begins when it is due, without a tick', async () => {
     expect(appliedIndex - snapshotIndex).toBeLessThan(5)
   }
 })
+
+describe('a postponed snapshot begins without a tick', () => {
+  async function proposeMany(world: World): Promise<void> {
+    const proposals = Array.from({ length: 20 }, () => world.at('a').node.propose(text('x')))
+    await Promise.all([...proposals, world.settle()])
+  }
+
+  function expectCurrentSnapshot(world: World): void {
+    const { appliedIndex, snapshotIndex } = world.at('a').node.status()
+    expect(snapshotIndex).toBe(appliedIndex)
+  }
+
+  test('after a requested snapshot', async () => {
+    await using world = await World.of(['a'], { snapshotEntries: 10 })
+    const { node, storage } = world.at('a')
+    storage.snapshotWrites.isShut = true
+    const requested = node.snapshot()
+    await world.settle()
+    await proposeMany(world)
+    storage.snapshotWrites.open()
+    await Promise.all([requested, world.settle()])
+    expectCurrentSnapshot(world)
+  })
+
+  test('after a follower has accepted an offer', async () => {
+    await using world = await World.of(['a', 'b', 'c'], { snapshotEntries: 10, keepEntries: 0 })
+    world.isolate('c')
+    await proposeMany(world)
+    const { snapshotReads } = world.at('a').storage
+    snapshotReads.isShut = world.at('c').storage.snapshotWrites.isShut = true
+    world.heal()
+    await world.tick(3)
+    expect(snapshotReads.waiting).toBe(1)
+    await proposeMany(world)
+    snapshotReads.open()
+    await world.settle()
+    expectCurrentSnapshot(world)
+    world.at('c').storage.snapshotWrites.open()
+  })
+})
