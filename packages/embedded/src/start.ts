@@ -21,7 +21,13 @@ import {
   systemEnvironment,
   type Waiting,
 } from '@coracle/raft-core'
-import { checkArray, checkObject, checkOptional, omitUndefined } from '@coracle/raft-core/checks'
+import {
+  checkArray,
+  checkObject,
+  checkOptional,
+  checkOptionNames,
+  omitUndefined,
+} from '@coracle/raft-core/checks'
 import { copyOptions, guardLog } from '@coracle/raft-core/internal'
 import manifest from '../package.json' with { type: 'json' }
 import { type EmbeddedBackupOptions, prepareBackupAgent } from './backups/continuous.ts'
@@ -130,6 +136,7 @@ const MAX_REQUEST_BYTES = 16 << 20
  */
 export async function startEmbedded(options: AllowUndefined<EmbeddedOptions>): Promise<Embedded> {
   checkObject('options', options)
+  checkOptionNames('startEmbedded', options, OPTIONS)
   const location = resolveLocation(options.location)
   const clock = systemEnvironment()
   const deadline = clock.now() + (options.lockTimeoutMs ?? 0)

@@ -18,15 +18,20 @@ const MAX_LISTED_NAMES = 16
 
 /** Names from other libraries that are not spelled like their equivalent here. */
 const SYNONYMS = new Map([
-  ['ssl', 'tls'],
-  ['peers', 'membership'],
-  ['path', 'location'],
-  ['directory', 'location'],
-  ['port', 'listen'],
-  ['host', 'listen'],
-  ['hostname', 'host'],
-  ['certificate', 'cert'],
-  ['cafile', 'ca'],
+  ['ssl', ['tls']],
+  ['peers', ['membership', 'founders']],
+  ['size', ['members']],
+  ['path', ['location']],
+  ['directory', ['location']],
+  ['datadir', ['location']],
+  ['port', ['listen']],
+  ['host', ['listen']],
+  ['hostname', ['host']],
+  ['certificate', ['cert']],
+  ['cafile', ['ca']],
+  ['cacert', ['ca']],
+  ['clientcertauth', ['requestCert']],
+  ['reverse', ['order']],
 ])
 
 /**
@@ -72,9 +77,11 @@ export function checkPropertyNames(subject: string, value: object, known: readon
 /** Returns advice for an unknown name, such as `did you mean tls?`. */
 export function suggestName(name: string, known: readonly string[]): string {
   if (known.length === 0) return 'none are supported'
+  const withoutUnit = known.find((each) => name === `${each}Ms`)
+  if (withoutUnit !== undefined) return `did you mean ${withoutUnit}, which is not in milliseconds?`
   const given = name.toLowerCase()
   const distances = known.map((each) =>
-    each === SYNONYMS.get(given) ? 0 : editDistance(given, each.toLowerCase()),
+    SYNONYMS.get(given)?.includes(each) ? 0 : editDistance(given, each.toLowerCase()),
   )
   const least = Math.min(...distances)
   const nearest = known.filter((_, at) => distances[at] === least)

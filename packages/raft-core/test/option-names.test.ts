@@ -10,6 +10,8 @@ test.each([
   ['members', START_OPTIONS, 'did you mean membership?'],
   ['peers', START_OPTIONS, 'did you mean membership?'],
   ['revision', ['startRevision', 'signal'], 'did you mean startRevision?'],
+  ['cacert', ['cert', 'ca'], 'did you mean ca?'],
+  ['ttlMs', ['ttl'], 'did you mean ttl, which is not in milliseconds?'],
   ['colour', ['id', 'tls'], 'expected id, tls'],
   ['freeze', START_OPTIONS, expect.stringMatching(/^the nearest valid name is \w+$/)],
   ['ttl', [], 'none are supported'],

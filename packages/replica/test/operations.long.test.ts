@@ -104,5 +104,7 @@ test('lead() still works after leave() fails', async () => {
 
 test('startReplica() rejects an unknown option', async () => {
   const options = { location: await directory(), timeout: 1 }
-  await expect(start(counter, options)).rejects.toThrow('unknown option timeout')
+  await expect(start(counter, options)).rejects.toThrow(
+    'startReplica: unknown option timeout: did you mean timeoutMs',
+  )
 })

@@ -34,6 +34,13 @@ test('cancel rejects a key with another name', async () => {
   )
 })
 
+test('countDead rejects the group that count accepts', async () => {
+  const db = server.open({ jobs: queue() })
+  await expect(
+    db.read(async ({ jobs }) => await Reflect.apply(jobs.countDead, jobs, [{ group: 'a' }])),
+  ).rejects.toThrow('unknown option group')
+})
+
 test('close rejects an unknown option and stays open, but accepts an event', async () => {
   const db = server.open({ rows: table() })
   await expect(db.close({ timeout: 1 } as object)).rejects.toThrow('did you mean timeoutMs?')
