@@ -25,13 +25,14 @@ describe('a store without a transport', () => {
     expect([restored.node.id, (await restored.get('key'))?.text]).toEqual(['default', 'value'])
   })
 
-  test.each([{ id: 'a' }, { id: undefined, transport: undefined, unknown: 1 }])(
-    'rejects %o',
-    async (options) => {
-      const starting = startKvStore({ storage: memoryStorage(), ...(options as object) })
-      await expect(starting).rejects.toThrow(TypeError)
-    },
-  )
+  test.each([
+    { id: 'a' },
+    { cluster: undefined },
+    { id: undefined, transport: undefined, unknown: 1 },
+  ])('rejects %o', async (options) => {
+    const starting = startKvStore({ storage: memoryStorage(), ...(options as object) })
+    await expect(starting).rejects.toThrow(TypeError)
+  })
 })
 
 describe('close()', () => {

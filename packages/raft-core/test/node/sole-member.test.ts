@@ -35,6 +35,7 @@ describe('a node without a transport', () => {
     { id: ID },
     { id: undefined },
     { transport: undefined },
+    { cluster: undefined },
     { membership: [peer('a')] },
     { membership: undefined },
     { contacts: [peer('b')] },

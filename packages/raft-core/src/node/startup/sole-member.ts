@@ -12,7 +12,8 @@ import { storedMemberships } from './initial-membership.ts'
 /** Stored data contains this id, so it can never change. */
 export const SOLE_MEMBER_ID: NodeId = 'default'
 
-const NETWORK_OPTIONS = ['transport', 'id', 'membership', 'contacts', 'address'] as const
+/** `cluster` is an option of the key-value store, and of transports. */
+const NETWORK_OPTIONS = ['transport', 'id', 'membership', 'contacts', 'address', 'cluster'] as const
 type NetworkOption = (typeof NETWORK_OPTIONS)[number]
 
 /** The options of a sole member, which has no network. Its id is `default`. */
