@@ -198,6 +198,14 @@ test('a state machine failure stops the member with the original error', async (
 describe.for([true, false])('with workerThread: %s', (workerThread) => {
   const error = new Error('broken')
 
+  test('a call after close() rejects without effect', async () => {
+    const member = await start({ workerThread })
+    await member.close()
+    const noEffect = { code: 'STOPPED', reason: 'no-effect' }
+    await expect(member.node.propose(COMMAND)).rejects.toMatchObject(noEffect)
+    await expect(member.node.read()).rejects.toMatchObject(noEffect)
+  })
+
   test('close() resolves after a proposal has failed in apply', async () => {
     const stateMachine = machine({ apply: () => Promise.reject(error) })
     const member = await start({ stateMachine, workerThread })

@@ -42,7 +42,8 @@ describe('a call', () => {
     host.setPeers(peersOf('ab'))
     await expect(host.get('room')).rejects.toMatchObject({
       code: 'STOPPED',
-      message: 'group "room": the group host was closed',
+      reason: 'no-effect',
+      message: 'group "room": the group host was closed, so the call had no effect',
       cause: { code: 'STOPPED' },
     })
     expect([await host.stopped, hosts.warnings]).toEqual([null, []])

@@ -151,8 +151,13 @@ function connect(lifetime: Lifetime): Connection {
     stopped: (cause) => stop(cause && worker.errors.decode(cause)),
   })
   const terminate = async (): Promise<void> => {
+    const cause: unknown = lifetime.signal.reason
     worker.close(
-      new RaftError('STOPPED', 'the member has stopped', { cause: lifetime.signal.reason }),
+      new RaftError('STOPPED', 'the member has stopped', { cause }),
+      new RaftError('STOPPED', 'the member has stopped, so the call had no effect', {
+        cause,
+        reason: 'no-effect',
+      }),
     )
     await thread.terminate()
   }

@@ -103,9 +103,9 @@ export class Channel<Local extends Calls<Local>, Remote extends Calls<Remote>> {
     process.nextTick(() => this.#flush())
   }
 
-  /** Rejects pending and future calls, and aborts running handlers. */
-  close(reason: Error): void {
-    this.#closedBy = reason
+  /** Rejects pending calls with `reason` and future calls with `newCallError`, and aborts running handlers. */
+  close(reason: Error, newCallError: Error = reason): void {
+    this.#closedBy = newCallError
     for (const caller of this.#callers.values()) caller.reject(reason)
     this.#callers.clear()
     for (const aborter of this.#aborters.values()) aborter.abort(reason)

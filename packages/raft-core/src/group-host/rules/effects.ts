@@ -1,5 +1,11 @@
 import { RaftError } from '../../errors.ts'
 
+/** Creates the error for a call that a stopped host does not accept. */
+export function newCallError({ message, cause }: RaftError): RaftError {
+  const details = { ...(cause !== undefined && { cause }), reason: 'no-effect' } as const
+  return new RaftError('STOPPED', `${message}, so the call had no effect`, details)
+}
+
 /** Creates the error for a call that has taken effect, whose code must not deny that. */
 export function effectError(effect: string, cause: unknown): RaftError {
   if (cause instanceof RaftError && cause.code === 'STOPPED')
