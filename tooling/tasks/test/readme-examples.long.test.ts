@@ -213,14 +213,8 @@ test("the store's recipe for retries applies each request once", async () => {
   const code = `
     import { startKvStore } from '@coracle/kv-state-machine'
     import { memoryStorage } from '@coracle/storage-memory'
-    import { memoryNetwork } from '@coracle/transport-memory'
 
-    const store = await startKvStore({
-      id: 'a',
-      membership: [{ id: 'a', address: '' }],
-      storage: memoryStorage(),
-      transport: memoryNetwork().transport('a'),
-    })
+    const store = await startKvStore({ storage: memoryStorage() })
     // Of five transactions, the caller loses one response, and one request arrives late.
     let calls = 0
     const late = []

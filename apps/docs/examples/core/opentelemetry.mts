@@ -1,14 +1,8 @@
 import { startKvStore } from '@coracle/kv-state-machine'
 import { memoryStorage } from '@coracle/storage-memory'
-import { memoryNetwork } from '@coracle/transport-memory'
 import * as sdk from '@opentelemetry/sdk-metrics'
 
-const kv = await startKvStore({
-  id: 'a',
-  membership: [{ id: 'a', address: '' }],
-  storage: memoryStorage(),
-  transport: memoryNetwork().transport('a'),
-})
+const kv = await startKvStore({ storage: memoryStorage() })
 await kv.put('greeting', 'hello')
 
 const { CUMULATIVE } = sdk.AggregationTemporality
