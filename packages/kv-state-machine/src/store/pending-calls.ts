@@ -66,7 +66,7 @@ export class PendingCalls {
     return call
   }
 
-  /** Rejects new calls, and runs `closeNode`. Both waits around it together take at most an election timeout. */
+  /** Rejects new calls, and runs `closeNode`, which can take an election timeout. The waits around it add at most one more. */
   async close(closeNode: () => PromiseLike<void>): Promise<void> {
     const { node, environment, electionTimeoutMs } = this.#parts
     const deadlineMs = environment.now() + electionTimeoutMs
