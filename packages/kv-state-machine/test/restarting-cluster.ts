@@ -26,6 +26,8 @@ export class RestartingCluster {
   readonly disks: Map<string, MemoryDisk> = new Map()
   /** How far each member's wall clock is ahead. */
   readonly clockErrorMs: Record<string, number> = {}
+  /** The codes of all members' warnings. */
+  readonly warnings: string[] = []
   readonly #members = new Map<string, Member>()
   readonly #ids: string
   readonly #options: Options
@@ -106,7 +108,7 @@ export class RestartingCluster {
       membership: Array.from(this.#ids, (each) => ({ id: each, address: each })),
       environment: { ...virtualWorld().environment, timeOfDay },
       stateMachine,
-      onWarning() {},
+      onWarning: (_, code) => void this.warnings.push(String(code)),
       ...layers,
       ...this.#options,
     })

@@ -1,8 +1,9 @@
 /** The deadlines of keys with a `ttl` in restarts, outages and restores. */
+import { RaftError } from '@coracle/raft-core'
 import { virtualWorld } from '@coracle/test-clock'
 import { memoryDisk } from '@coracle/storage-memory'
-import { describe, expect, test } from 'vitest'
-import { encodeCommand, restoreKvStore } from '../src/index.ts'
+import { describe, expect, test, vi } from 'vitest'
+import { decodeCommand, encodeCommand, restoreKvStore } from '../src/index.ts'
 import {
   expiryOf,
   sharedLeaseId,
@@ -45,11 +46,15 @@ function requestsAt(cluster: RestartingCluster, id: string): unknown[] {
 test('the layout of the lease IDs is stable, because they are stored', () => {
   const time = 0x1a2b3c4d5e
   expect(BigInt.asUintN(64, sharedLeaseId(time - 0.5, 0x401n))).toBe(0xe17068acf1357801n)
-  expect(BigInt.asUintN(64, syncRequestId({ expiresAt: time, voter: 2 }))).toBe(0xe18068acf1357802n)
+  const request = { expiresAt: time, voter: 2, hasRestarted: true }
+  expect(BigInt.asUintN(64, syncRequestId(request))).toBe(0xe18068acf1357802n)
+  expect(BigInt.asUintN(64, syncRequestId({ ...request, hasRestarted: false }))).toBe(
+    0xe18068acf1357a02n,
+  )
   expect(expiryOf(sharedLeaseId(time, 1_023n))).toBe(time)
   for (const invalid of [NaN, 0, 2 ** 42]) {
     expect(BigInt.asUintN(64, sharedLeaseId(invalid, 5n))).toBe(0xe160000000000005n)
-    expect(syncRequestOf(syncRequestId({ expiresAt: invalid, voter: 2 }))?.voter).toBeNull()
+    expect(syncRequestOf(syncRequestId({ ...request, expiresAt: invalid }))?.voter).toBeNull()
   }
 })
 
@@ -105,17 +110,20 @@ describe('a restarted member takes the remaining times from a running one', () =
     await expectDeletion(cluster, dueAt)
   })
 
-  test('for more leases than one checkpoint command has', async () => {
-    const cluster = await RestartingCluster.of('abc')
-    const grants = Array.from({ length: 1_100 }, (_, at) => {
-      const request = { id: sharedLeaseId(cluster.now() + 900_000 + at, 0n), ttl: 900 }
-      return cluster.at('a').node.propose(encodeCommand({ type: 'lease-grant', request }))
-    })
-    await Promise.all(grants)
-    await restart(cluster, 'c', 5_000)
-    const leases = cluster.stateMachine('c').leases()
-    expect(leases.filter(({ remainingTtl }) => remainingTtl <= 896)).toHaveLength(1_100)
-  })
+  test.each([{}, { maxCommandBytes: 4_096 }])(
+    'for more leases than one command has, with %o',
+    async (options) => {
+      const cluster = await RestartingCluster.of('abc', options)
+      const grants = Array.from({ length: 1_100 }, (_, at) => {
+        const request = { id: sharedLeaseId(cluster.now() + 900_000 + at, 0n), ttl: 900 }
+        return cluster.at('a').node.propose(encodeCommand({ type: 'lease-grant', request }))
+      })
+      await Promise.all(grants)
+      await restart(cluster, 'c', 5_000)
+      const leases = cluster.stateMachine('c').leases()
+      expect(leases.filter(({ remainingTtl }) => remainingTtl <= 896)).toHaveLength(1_100)
+    },
+  )
 
   test('and sends no request if the store has no expiring key', async () => {
     const cluster = await RestartingCluster.of('abc')
@@ -125,6 +133,172 @@ describe('a restarted member takes the remaining times from a running one', () =
     await cluster.sleep(2_000)
     expect(await cluster.at('a').node.read()).toBe(index)
   })
+})
+
+describe('a member that applies a grant late', () => {
+  /** Writes the key through a, while c is partitioned. */
+  async function missWrite(cluster: RestartingCluster, ttl: number): Promise<number> {
+    cluster.network.partition(['c'], ['a', 'b'])
+    return await write(cluster, 'a', ttl)
+  }
+
+  test('corrects its timers each time', async () => {
+    const cluster = await RestartingCluster.of('abc')
+    for (let round = 0; round < 2; round++) {
+      const dueAt = await missWrite(cluster, 20)
+      await cluster.sleep(12_000)
+      cluster.network.heal()
+      await cluster.sleep(2_000)
+      await cluster.lead('c')
+      await expectDeletion(cluster, dueAt)
+      await cluster.lead('a')
+    }
+  })
+
+  test('does not revive that key after an outage, and keeps those that it has timed itself', async () => {
+    const cluster = await RestartingCluster.of('abc', {}, { c: -HOUR_MS })
+    await cluster.at('c').put('timed', '', { ttl: 600 })
+    await cluster.sleep(2_000)
+    await missWrite(cluster, 20)
+    await cluster.stop('ab')
+    await cluster.sleep(40_000)
+    // The clock is corrected, so that c can notice its lag.
+    cluster.clockErrorMs['c'] = 0
+    cluster.network.heal()
+    await cluster.start('ab')
+    expect(await cluster.at('a').get('key')).toBeNull()
+    await cluster.sleep(5_000)
+    expect(await cluster.at('a').get('timed')).not.toBeNull()
+  })
+
+  test.each([HOUR_MS, -HOUR_MS])(
+    'is not assumed repeatedly with a clock error of %d ms',
+    async (errorMs) => {
+      const cluster = await RestartingCluster.of('abc', {}, { c: errorMs })
+      const requests = new Set<bigint>()
+      cluster.stateMachine('a').followLeases({
+        renewed: ({ id }) => void (syncRequestOf(id) && requests.add(id)),
+        checkpointed() {},
+        ended() {},
+        restored() {},
+      })
+      const dueAt = await write(cluster, 'c', 20)
+      for (let round = 0; round < 8; round++) {
+        for (const id of 'abc') await cluster.at(id).put(id, '', { ttl: 5 })
+        await cluster.sleep(2_000)
+      }
+      expect(requests.size).toBe(errorMs > 0 ? 1 : 2)
+      await expectDeletion(cluster, dueAt)
+    },
+  )
+
+  test('is not assumed by a majority, if a writer whose clock is behind does not respond', async () => {
+    const cluster = await RestartingCluster.of('abc', {}, { c: -HOUR_MS })
+    await cluster.at('c').put('key', '', { ttl: 600 })
+    await cluster.stop('c')
+    await cluster.sleep(500)
+    cluster.clockErrorMs['c'] = 0
+    await cluster.start('c')
+    for (const id of 'ab') await restart(cluster, id, 500)
+    await cluster.sleep(5_000)
+    expect(await cluster.at('a').get('key')).not.toBeNull()
+  })
+
+  test('responds if it is one of two voters', async () => {
+    const cluster = await RestartingCluster.of('ab', { checkQuorum: false })
+    const dueAt = await write(cluster, 'a', 30)
+    await cluster.stop('b')
+    const writing = cluster
+      .at('a')
+      .put('pending', '', { ttl: 600 })
+      .catch(() => {})
+    await restart(cluster, 'b', 10_000)
+    await writing
+    expect(await cluster.at('a').get('pending')).not.toBeNull()
+    await cluster.sleep(1_000)
+    expect(requestsAt(cluster, 'a')).toEqual([])
+    await cluster.lead('b')
+    await expectDeletion(cluster, dueAt)
+  })
+
+  test('shares its other timers with a bare majority', async () => {
+    const cluster = await RestartingCluster.of('abc')
+    const dueAt = await write(cluster, 'a', 30)
+    cluster.network.partition(['a'], ['b', 'c'])
+    await cluster.sleep(3_000)
+    await cluster.at('b').put('missed', '', { ttl: 600 })
+    await cluster.stop('bc')
+    await cluster.sleep(10_000)
+    cluster.network.heal()
+    await cluster.start('b')
+    await cluster.lead('b')
+    await expectDeletion(cluster, dueAt)
+  })
+})
+
+describe('without a response', () => {
+  /** Only a and b return, and b has no expiring key, so its clock does not count. */
+  async function bareMajority(): Promise<RestartingCluster> {
+    const cluster = await RestartingCluster.of('abc')
+    await cluster.stop('b')
+    await write(cluster, 'a', 900)
+    await cluster.outage(HOUR_MS)
+    await cluster.start('ab')
+    return cluster
+  }
+
+  test('calls fail without effect while a key seems expired', async () => {
+    const cluster = await bareMajority()
+    const kv = cluster.at('a')
+    await expect(kv.get('key')).rejects.toMatchObject({ code: 'UNAVAILABLE' })
+    await expect(kv.txn({ compare: [{ key: 'key', value: '' }] })).rejects.toMatchObject({
+      code: 'PROPOSAL_DROPPED',
+    })
+    await cluster.start('c')
+    expect(await kv.get('key')).toBeNull()
+  })
+
+  test('a member warns, serves calls after a minute, and repeats an expired request', async () => {
+    const cluster = await bareMajority()
+    await cluster.sleep(65_000)
+    expect(cluster.warnings.filter((code) => code === 'LATE_EXPIRY')).toHaveLength(2)
+    expect(await cluster.at('a').get('key')).not.toBeNull()
+    await cluster.sleep(250_000)
+    await cluster.start('c')
+    await cluster.sleep(5_000)
+    expect(await cluster.at('a').get('key')).toBeNull()
+  })
+
+  test('calls wait only briefly if a member of 2.1 has granted a lease', async () => {
+    const cluster = await bareMajority()
+    const request = { id: sharedLeaseId(NaN, 1n), ttl: 900 }
+    await cluster.at('a').node.propose(encodeCommand({ type: 'lease-grant', request }))
+    expect(await cluster.at('a').get('key')).not.toBeNull()
+  })
+})
+
+test("a client's lease with the ID of a sync request is not revoked", async () => {
+  const cluster = await RestartingCluster.of('abc')
+  const id = syncRequestId({ expiresAt: 1, voter: 0, hasRestarted: true })
+  await cluster
+    .at('a')
+    .node.propose(encodeCommand({ type: 'lease-grant', request: { id, ttl: 60 } }))
+  await cluster.sleep(2_000)
+  expect(cluster.stateMachine('a').lease(id)).not.toBeNull()
+})
+
+test.each([
+  [[HOUR_MS, 0], 0],
+  [[-HOUR_MS, 0], 0],
+  [[-HOUR_MS, -HOUR_MS / 2], HOUR_MS / 2],
+])('after the clock errors %o, expiresAt is %d ms late', async (errors, lateMs) => {
+  const cluster = await RestartingCluster.of('a')
+  for (const errorMs of errors) {
+    cluster.clockErrorMs['a'] = errorMs
+    await cluster.at('a').put('key', '', { ttl: 10 })
+  }
+  const { expiresAt } = (await cluster.at('a').get('key'))!
+  expect(expiresAt! - cluster.now() - 11_000).toBeCloseTo(lateMs, -3)
 })
 
 describe('after an outage of all members, the wall clocks count', () => {
@@ -273,6 +447,39 @@ describe('no call sees a key that expired during an outage', () => {
     await cluster.sleep(100)
     await kv.node.close()
     expect(await reading).toMatchObject({ code: 'STOPPED' })
+  })
+
+  test.each([
+    [3, false],
+    [Infinity, true],
+  ])('if %d revocations are dropped, the member gives up and warns: %s', async (drops, givesUp) => {
+    const cluster = await RestartingCluster.of('a')
+    await write(cluster, 'a', 20)
+    await cluster.outage(HOUR_MS)
+    await cluster.start('a')
+    const kv = cluster.at('a')
+    const { propose } = kv.node
+    let dropped = 0
+    vi.spyOn(kv.node, 'propose').mockImplementation((data, options) => {
+      const { type, request } = decodeCommand(data)
+      const isForKey = type === 'lease-revoke' && expiryOf(request.id) !== undefined
+      return isForKey && dropped++ < drops
+        ? Promise.reject(new RaftError('PROPOSAL_DROPPED', 'overloaded'))
+        : propose(data, options)
+    })
+    const pair = await kv.get('key').catch(() => kv.get('key'))
+    expect([pair !== null, cluster.warnings.includes('LATE_EXPIRY')]).toEqual([givesUp, givesUp])
+  })
+
+  test('an error that is not transient is reported, and retried slowly', async () => {
+    const cluster = await prepare('abc')
+    const error = new RaftError('PROPOSAL_TOO_LARGE', 'too large')
+    const propose = vi.spyOn(cluster.at('a').node, 'propose').mockRejectedValue(error)
+    await cluster.stop('c')
+    await cluster.start('c')
+    await cluster.sleep(5_000)
+    expect(cluster.warnings).toContain('LATE_EXPIRY')
+    expect(propose.mock.calls.length).toBeLessThan(5)
   })
 
   test('reads are served if the member cannot write', async () => {

@@ -10,7 +10,13 @@ const HOUR_MS = 3_600_000
 const CLIENTS = 4
 const LONG_LIVED = '#long-lived'
 
-type Event = 'rollingRestart' | 'transfer' | 'outage' | 'majorityCrash' | 'commonFaults'
+type Event =
+  | 'rollingRestart'
+  | 'transfer'
+  | 'outage'
+  | 'majorityCrash'
+  | 'missedWrites'
+  | 'commonFaults'
 
 interface Plan {
   readonly events: readonly Event[]
@@ -23,7 +29,7 @@ interface Plan {
 
 /**
  * Each plan stays within the documented guarantees. A clock that is behind, or a sole member's, can expire keys
- * early in an outage. A clock that is ahead, or a member that has lagged, can expire them late.
+ * early in an outage. A clock that is ahead, or a lag of most members, can expire them late.
  */
 const PLANS: Readonly<Record<string, Plan>> = {
   'rolling restarts': {
@@ -33,7 +39,7 @@ const PLANS: Readonly<Record<string, Plan>> = {
     lateMs: 10_000,
   },
   outages: {
-    events: ['outage', 'outage', 'majorityCrash', 'transfer'],
+    events: ['outage', 'outage', 'majorityCrash', 'missedWrites', 'transfer'],
     sizes: [1, 2, 3, 3, 5],
     clockErrorsMs: [0],
     lateMs: 15_000,
@@ -159,6 +165,20 @@ class Events {
     for (const host of majority) host.crash()
     await world.clock.sleep(world.random.pick([100, 25_000]))
     for (const host of majority) host.resume()
+  }
+
+  /** The only member that keeps running has missed the last writes before an outage. */
+  async missedWrites(): Promise<void> {
+    const { world, hosts } = this.#deployment
+    if (hosts.length < 3) return
+    const survivor = world.random.pick(hosts)
+    const others = hosts.filter((host) => host !== survivor)
+    for (const { address } of others) world.network.partition(survivor.address, address)
+    await world.clock.sleep(6_000)
+    for (const host of others) host.crash()
+    await world.clock.sleep(25_000)
+    world.network.heal()
+    for (const host of others) host.resume()
   }
 
   async commonFaults(): Promise<void> {
