@@ -63,7 +63,7 @@ test.each([
 
 test("a transport's cluster name among a node's options does not select a member", async () => {
   const { environment } = virtualWorld()
-  const options = { ...nodeOptions(), environment, cluster: 'name', onWarning() {} }
-  await using kv = await startKvStore({ ...options, stateMachine: kvStateMachine() })
-  expect(await kv.put('key', '')).toEqual({ revision: 2 })
+  const options = { ...nodeOptions(), environment, cluster: 'name' }
+  const starting = startKvStore({ ...options, stateMachine: kvStateMachine() })
+  await expect(starting).rejects.toThrow('unknown option cluster')
 })
