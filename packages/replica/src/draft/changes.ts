@@ -1,6 +1,6 @@
 /**
- * Describes the changes of a transaction. Equal changes to equal states give equal states, and the
- * order of independent assignments does not affect the description.
+ * Describes the changes of a transaction. Equal changes to equal states give equal states, and
+ * neither redundant assignments nor the order of independent ones affect the description.
  *
  * The log stores hashes of these descriptions, so the format must never change.
  */
@@ -64,12 +64,17 @@ export class ChangeWriter {
 
   #writeDraft(draft: Draft): void {
     const byName = (key: unknown): string => this.#nameOf(key)
-    this.#write(`{${draft.place}:${draft.layout}:`)
-    if (draft.removed !== null)
-      for (const key of sortBy([...draft.removed], byName)) this.#write(`-${byName(key)}`)
     const replaced: unknown[] = []
     const appended: unknown[] = []
-    draft.written?.forEach((_, key) => (draft.keeps(key) ? replaced : appended).push(key))
+    draft.written?.forEach((value, key) => {
+      if (!draft.keeps(key)) appended.push(key)
+      else if (!draft.hadValue(key, this.#objects.original(value))) replaced.push(key)
+    })
+    const { layout, removed } = draft
+    if (layout === '' && removed === null && replaced.length + appended.length === 0) return
+    this.#write(`{${draft.place}:${layout}:`)
+    if (removed !== null)
+      for (const key of sortBy([...removed], byName)) this.#write(`-${byName(key)}`)
     // Only the order of new keys is visible in the state.
     for (const keys of [sortBy(replaced, byName), appended])
       for (const key of keys) this.#write(byName(key) + byName(draft.written?.get(key)))
