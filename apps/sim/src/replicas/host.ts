@@ -40,6 +40,8 @@ export class Host<Running extends AnyReplica = AnyReplica> extends SimulatedHost
   isDisabled = false
   /** Whether the last process shut down cleanly, so that the next one replays no commands. */
   wasClosed = false
+  /** When the last process crashed or exited. */
+  stoppedAtMs = 0
   readonly #deps: Dependencies<Running>
 
   constructor(world: World, address: string, deps: Dependencies<Running>) {
@@ -66,6 +68,11 @@ export class Host<Running extends AnyReplica = AnyReplica> extends SimulatedHost
       main: (process, ready) => this.#run(process, ready),
       exited: (cause, wasReady) => this.#stopped(cause as Error | null, wasReady),
     })
+  }
+
+  override crash(): void {
+    if (this.isUp) this.stoppedAtMs = this.world.clock.now
+    super.crash()
   }
 
   override wipe(): void {

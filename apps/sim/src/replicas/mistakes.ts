@@ -62,10 +62,11 @@ export class BuggyRollout implements Program<BankReplica> {
     await this.#payers.finish()
   }
 
-  launch({ address, wasClosed }: Host<BankReplica>): ReturnType<Program<BankReplica>['launch']> {
+  launch(host: Host<BankReplica>): ReturnType<Program<BankReplica>['launch']> {
+    const { address, wasClosed } = host
     const mistake = this.#deployed.has(address) ? this.#mistake : null
     if (!wasClosed && this.#launched.get(address) !== mistake)
-      this.#payers.replaysWithOtherCode(address)
+      this.#payers.replaysWithOtherCode(host)
     this.#launched.set(address, mistake)
     const options = { maxResultBytes: 256, ...(mistake === 'full state' && { maxStateBytes: 1 }) }
     // Atomic commands prevent these two bugs, so only the opt-out exercises the recovery from them.
