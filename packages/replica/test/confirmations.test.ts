@@ -10,13 +10,15 @@ import { clusterOf, start } from './support.ts'
 
 const THREE = ['a', 'b', 'c']
 // Above 64 KiB, the log has no state digest, so only fingerprints can verify a replay.
-const initial = () => ({ sold: 0, free: 9, padding: Buffer.alloc(70_000) })
+const initial = () => ({ sold: 0, free: 9, last: { seat: 0 }, padding: Buffer.alloc(70_000) })
 type Helper = (context: Context<ReturnType<typeof initial>>) => unknown
 
 /** The source of the command is the same for all helpers. */
 const withHelper = (helper: Helper) =>
   defineMachine({ initial, commands: { book: (context) => helper(context) }, onTimer() {} })
 const selling = (count: number) => withHelper(({ state }) => void (state.sold += count))
+const assigning = withHelper(({ state }) => void state.last.seat++)
+const spreading = withHelper(({ state }) => void (state.last = { seat: state.last.seat + 1 }))
 type Hall = ReturnType<typeof withHelper>
 
 const sleep = (ms: number) =>
@@ -54,6 +56,15 @@ async function measure(replica: Running) {
   return { ms: (virtualTime().now() - startMs) / 20, entries }
 }
 
+/** Returns the size of a member's backup after a number of calls. */
+async function backUpAfter(calls: number, caller: Running, member = caller) {
+  for (let call = 0; call < calls; call++) await caller.commands.book()
+  await sleep(300)
+  let bytes = 0
+  for await (const { length } of member.backup()) bytes += length
+  return bytes
+}
+
 describe('a helper that is edited on one member', () => {
   test("returns the majority's result, and the member logs that a version is needed", async () => {
     const returning = (count: number) => withHelper(({ state }) => (state.sold += count))
@@ -72,6 +83,44 @@ describe('a helper that is edited on one member', () => {
     const { c } = await deploy([1, 1, 2].map((count) => withHelper(helper(count))))
     await c.commands.book()
     expect(await sold(c)).toBe(1)
+  })
+
+  test('cannot acknowledge another result, although the states are equal', async () => {
+    const pricing = (price: number) => withHelper(({ state }) => (state.sold++, price))
+    const { c } = await deploy([1, 1, 2].map(pricing))
+    expect(await c.commands.book()).toBe(1)
+  })
+
+  test('does not keep another result for an idempotency key', async () => {
+    const pricing = (price: number) => withHelper(({ state }) => (state.sold++ === 0 ? price : 0))
+    const { run, a, c } = await deploy([1, 1, 2].map(pricing))
+    await a.commands.book(undefined, { idempotencyKey: 'key' })
+    await a.commands.book()
+    await eventually(() => expect(run.logged('diverged').join()).toContain('adopted'))
+    expect(await c.commands.book(undefined, { idempotencyKey: 'key' })).toBe(1)
+  })
+
+  test('repairs the member without a long pause while its own calls wait', async () => {
+    const { c } = await deploy([selling(1), selling(1), selling(2)])
+    expect((await measure(c)).ms).toBeLessThan(1_000)
+    expect(await sold(c)).toBe(21)
+  })
+
+  test("does not grow the member's snapshot with onDivergence: 'alarm'", async () => {
+    const { a, c } = await deploy([selling(1), selling(1), selling(2)], { onDivergence: 'alarm' })
+    const bytes = await backUpAfter(1, a, c)
+    expect(await backUpAfter(200, a, c)).toBeLessThan(bytes + 500)
+  })
+
+  test('logs once if it reaches the same state by other changes', async () => {
+    const { run, a, c } = await deploy([assigning, assigning, spreading])
+    for (let call = 0; call < 3; call++) {
+      await a.commands.book()
+      await sleep(300)
+    }
+    expect(await c.read((state) => state.last.seat)).toBe(3)
+    expect(run.logged('code-differs')).toEqual([expect.stringContaining('the same state')])
+    expect(run.logged('diverged')).toEqual([])
   })
 
   test('cannot acknowledge another timer', async () => {
@@ -129,6 +178,80 @@ test("a majority's call survives although its caller then replays it with the mi
   await a.commands.book()
   run.crash('a')
   expect([await sold(await run('a', selling(2))), await sold(b)]).toEqual([1, 1])
+})
+
+describe('a call whose caller crashes before the log has its fingerprint', () => {
+  async function crashCaller() {
+    const cluster = await deploy([selling(1), selling(1), selling(1)])
+    const { run, faults, all } = cluster
+    const at = all.findIndex((replica) => replica.status().role !== 'leader')
+    const { id } = all[at]!.status()
+    await all[at]!.commands.book()
+    faults.drops = ({ from }) => from === id
+    run.crash(THREE[at]!)
+    const replay = (addresses: readonly string[]) => {
+      for (const address of addresses) run.crash(address)
+      faults.drops = () => false
+      return Promise.all(addresses.map((address) => run(address, selling(2))))
+    }
+    return { run, replay, majority: [THREE[at]!, THREE[(at + 1) % 3]!] }
+  }
+
+  test('survives a majority that replays it with an edited helper', async () => {
+    const { replay, majority } = await crashCaller()
+    expect(await Promise.all((await replay(majority)).map(sold))).toEqual([1, 1])
+  })
+
+  test('is recorded by the leader, so that a later replay on all members warns', async () => {
+    const { run, replay } = await crashCaller()
+    await sleep(2_000)
+    await replay(THREE)
+    expect(run.logged('state-unverified')).not.toEqual([])
+  })
+})
+
+describe('a cluster of one voter and one learner', () => {
+  async function deployPair(learner: Hall) {
+    const run = clusterOf(['a', 'b'], { checkIntervalMs: 3_600_000, founders: ['a'] })
+    const a = await run('a', selling(1))
+    return { run, a, b: await run('b', learner, { founders: undefined, join: 'a' } as never) }
+  }
+
+  test.each([0, 300])(
+    'keeps a call that the voter replays with an edited helper after %i ms',
+    async (ms) => {
+      const { run, a, b } = await deployPair(selling(1))
+      await a.commands.book()
+      await sold(b)
+      if (ms > 0) await sleep(ms)
+      run.crash('a')
+      expect([await sold(await run('a', selling(2))), await sold(b)]).toEqual([1, 1])
+    },
+  )
+
+  test('repairs an edited learner without a pause, because it may receive the vote', async () => {
+    const { a, b } = await deployPair(selling(2))
+    for (let call = 0; call < 3; call++) {
+      await a.commands.book()
+      await sleep(500)
+    }
+    await a.close()
+    expect(await sold(b)).toBe(3)
+  })
+})
+
+test('a voter that skips a needed check by installing a snapshot starts another', async () => {
+  const options = { snapshotEntries: 1, keepEntries: 0 }
+  const { faults, all } = await deploy([selling(1), selling(1), selling(1)], options)
+  const leader = all.find((replica) => replica.status().role === 'leader')!
+  const [late, mute] = all.filter((replica) => replica !== leader).map((it) => it.status().id)
+  faults.drops = ({ from, to, type }) => from === late || to === late || type === 'propose'
+  const call = leader.commands.book()
+  await sleep(1_500)
+  faults.drops = ({ from, to }) => from === mute || to === mute
+  const startMs = virtualTime().now()
+  await call
+  expect(virtualTime().now() - startMs).toBeLessThan(4_000)
 })
 
 test('calls do not wait for ticks or checks while a voter is unreachable', async () => {
@@ -197,6 +320,12 @@ describe('a sole member that crashes', () => {
     expect(await replay(selling(1), rebuilt)).toEqual([])
   })
 
+  test('does not warn if a refactored helper gives a state with the same digest', async () => {
+    const small = () => ({ ...initial(), padding: Buffer.alloc(0) })
+    const shrink = (hall: Hall) => defineMachine({ ...hall, initial: small })
+    expect(await replay(shrink(assigning), shrink(spreading))).toEqual([])
+  })
+
   test.each([true, false])('does not warn of a new timer (atomic: %s)', async (atomic) => {
     const reminding = defineMachine({
       atomic,
@@ -210,13 +339,6 @@ describe('a sole member that crashes', () => {
 
 test("a sole member's snapshot does not grow with the number of calls", async () => {
   const { a } = await deploy([selling(1)])
-  const backUp = async (calls: number) => {
-    for (let call = 0; call < calls; call++) await a.commands.book()
-    await sleep(300)
-    let bytes = 0
-    for await (const { length } of a.backup()) bytes += length
-    return bytes
-  }
-  const bytes = await backUp(1)
-  expect(await backUp(200)).toBeLessThan(bytes + 100)
+  const bytes = await backUpAfter(1, a)
+  expect(await backUpAfter(200, a)).toBeLessThan(bytes + 100)
 })

@@ -129,9 +129,9 @@ export class ReplayVerifier {
   /**
    * Compares the replayed state with the last checksum in the log. Earlier checksums are ignored,
    * because hashing the state is expensive. Must be called before this process's `register` entry
-   * is applied.
+   * is applied. Returns whether the log confirms the state.
    */
-  reachedEnd(member: NodeId, replicated: Replicated, evidence: Evidence): void {
+  reachedEnd(member: NodeId, replicated: Replicated, evidence: Evidence): boolean {
     const { sessions } = replicated
     // Detect a clean shutdown from either the shutdown snapshot or the `absence` log entry. One of
     // the two may be missing, because the snapshot is skipped for an unchanged state and the entry
@@ -140,6 +140,7 @@ export class ReplayVerifier {
       (this.#snapshot?.isFinal === true && !this.#registered.has(member)) ||
       sessionOf(sessions, member)?.absence !== undefined
     this.#facts.matchesChecksum = evidence.isVerified || this.#matchesSeal(replicated, evidence)
+    return this.#facts.matchesChecksum === true
   }
 
   *conclude({ wasThawed }: Replicated): Work<Finding | null> {

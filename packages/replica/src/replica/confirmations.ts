@@ -178,6 +178,8 @@ export class Confirmations {
     const { fingerprints } = divergence
     const agreed = fingerprints.at(this.#findMatchedIndex(membership, majorityOf))
     if (agreed === undefined || !isTrusted) return undefined
+    // The record would overrule a member that still has the original results.
+    if (divergence.isReplayed && membership.peers.length > 1) return undefined
     return fingerprints.isAcceptable(agreed, interpreter.replicated.comparison) ? agreed : undefined
   }
 
