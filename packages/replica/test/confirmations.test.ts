@@ -102,7 +102,10 @@ describe('a helper that is edited on one member', () => {
 
   test('repairs the member without a long pause while its own calls wait', async () => {
     const { c } = await deploy([selling(1), selling(1), selling(2)])
-    expect((await measure(c)).ms).toBeLessThan(1_000)
+    const { ms } = await measure(c)
+    // The short pause for this state limits the traffic.
+    expect(ms).toBeGreaterThan(140)
+    expect(ms).toBeLessThan(1_000)
     expect(await sold(c)).toBe(21)
   })
 

@@ -95,6 +95,17 @@ test('a repair that reapplies a confirmed call with edited code leaves the repli
   expect(get('a').isTrusted).toBe(false)
 })
 
+test('a repair confirms the calls before the check that chose the state', async () => {
+  const { get, append, report, call, check } = await deploy(edited)
+  const held = await call('a')
+  await check()
+  await report('a', 'b', 'c')
+  await append({ type: 'transfer', source: 'b' })
+  expect(get('a').divergence.isConfirmed(held)).toBe(false)
+  for (const part of get('b').outgoing) await append(part)
+  expect(get('a').divergence.isConfirmed(held)).toBe(true)
+})
+
 test.each(EDITS)('log replay with %s command follows past checks', async (_, code, isTrusted) => {
   const { get, start, report, call, check, breakTie } = await deploy(code)
   await call('a')
