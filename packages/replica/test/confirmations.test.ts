@@ -192,8 +192,11 @@ describe('a call whose caller crashes before the log has its fingerprint', () =>
     await all[at]!.commands.book()
     faults.drops = ({ from }) => from === id
     run.crash(THREE[at]!)
-    const replay = (addresses: readonly string[]) => {
+    const replay = async (addresses: readonly string[]) => {
+      // The old processes still run their shutdown, which must not reach the log.
+      faults.drops = () => true
       for (const address of addresses) run.crash(address)
+      await sleep(10_000)
       faults.drops = () => false
       return Promise.all(addresses.map((address) => run(address, selling(2))))
     }

@@ -97,6 +97,7 @@ test('a repair that reapplies a confirmed call with edited code leaves the repli
 
 test('a repair confirms the calls before the check that chose the state', async () => {
   const { get, append, report, call, check } = await deploy(edited)
+  await append({ type: 'atomicity', isAtomic: true })
   const held = await call('a')
   await check()
   await report('a', 'b', 'c')
