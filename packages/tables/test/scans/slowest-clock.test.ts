@@ -49,7 +49,33 @@ test('live rows are kept while a full store lets no process publish its time', a
   const { bench } = await startSkewed()
   await using _ = await pretendFull(bench.cluster.admin.client)
   await bench.clock.sleep(190_000)
-  expect([await countKeys(bench), await countKeys(bench, 'db/.clocks/')]).toEqual([1, 0])
+  expect([await countKeys(bench), await countKeys(bench, 'db/.clocks/')]).toEqual([1, 2])
+})
+
+test('a fast process that starts in a full store keeps the live rows of a running one', async () => {
+  const bench = await startBench()
+  await bench.open(TABLES).transaction(({ rooms }) => rooms.put('live', { until: HOUR_MS }))
+  await bench.clock.sleep(2_000)
+  await using _ = await pretendFull(bench.cluster.admin.client)
+  await bench.clock.sleep(190_000)
+  bench.open(TABLES).link.skewMs = 2 * HOUR_MS
+  await bench.clock.sleep(5_000)
+  expect(await countKeys(bench)).toBe(1)
+})
+
+type Process = Awaited<ReturnType<typeof startSkewed>>['slow']
+
+test.each<[string, (slow: Process) => unknown, number]>([
+  ['has closed its database', (slow) => slow.close(), 2_000],
+  ['has crashed', (slow) => (slow.link.isAlive = false), 183_000],
+  ['has had its clock corrected', (slow) => (slow.link.skewMs = 2 * HOUR_MS), 183_000],
+])('a full store is cleaned up after the slow process %s', async (_name, end, delayMs) => {
+  const { bench, slow } = await startSkewed()
+  await using _ = await pretendFull(bench.cluster.admin.client)
+  await bench.clock.sleep(70_000)
+  await end(slow)
+  await bench.clock.sleep(delayMs)
+  expect(await countKeys(bench)).toBe(0)
 })
 
 test('the cleanup follows clocks that are set together, and reports nothing', async () => {
@@ -70,4 +96,19 @@ test('a time that was copied without its lease does not delay the cleanup', asyn
   await bench.open(TABLES).transaction(({ rooms }) => rooms.put('brief', { until: 5_000 }))
   await bench.clock.sleep(7_000)
   expect(await countKeys(bench)).toBe(0)
+})
+
+test('a long pass of a fast process stops once a correct process starts', async () => {
+  const bench = await startBench()
+  const writer = bench.open(TABLES)
+  for (let from = 0; from < 400; from += 20)
+    await writer.transaction(({ rooms }) => {
+      for (let id = from; id < from + 20; id++) rooms.put(id, { until: HOUR_MS })
+    })
+  await writer.close()
+  bench.open(TABLES, { delayMs: 200 }).link.skewMs = 2 * HOUR_MS
+  while ((await countKeys(bench)) === 400) await bench.clock.sleep(100)
+  bench.open(TABLES)
+  await bench.clock.sleep(60_000)
+  expect(await countKeys(bench)).toBeGreaterThan(300)
 })
