@@ -1,7 +1,7 @@
 import { X509Certificate } from 'node:crypto'
 import { certify } from '@coracle/tooling-test-support/certificates'
 import { expect, test } from 'vitest'
-import { readPem } from '../src/network/pem.ts'
+import { isCertificateLabel, readPem } from '../src/network/pem.ts'
 
 const [FIRST, SECOND] = ['first', 'second'].map((name) => certify(name, '127.0.0.1').cert) as [
   string,
@@ -72,4 +72,10 @@ test('reads files that were joined without a line break', () => {
 test('a disabled block without an END line does not enable the next one', () => {
   expect(read(`${FIRST}; -----BEGIN CERTIFICATE-----\nRETIRED ${SECOND}`)).toEqual([FIRST])
   expect(read(`${FIRST}see -----BEGIN X509 CRL----- or ${SECOND}`)).toEqual([FIRST])
+})
+
+test('only the labels that OpenSSL reads denote a certificate', () => {
+  const known = ['CERTIFICATE', 'X509 CERTIFICATE', 'TRUSTED CERTIFICATE']
+  const others = ['DISABLED CERTIFICATE', 'OLD TRUSTED CERTIFICATE', 'CERTIFICATE REQUEST']
+  expect([...known, ...others].filter(isCertificateLabel)).toEqual(known)
 })

@@ -11,6 +11,7 @@ test.each([
   ['with # on each line', SECOND.replaceAll(/^(?=.)/gm, '# ')],
   ['with ; on each line', SECOND.replaceAll(/^(?=.)/gm, '; ')],
   ['by a word before BEGIN', `RETIRED ${SECOND}`],
+  ['by another label', SECOND.replaceAll(' CERTIFICATE', ' DISABLED CERTIFICATE')],
 ])('does not trust a CA that is disabled %s', (_, disabled) => {
   expect(trustAuthorities(FIRST + disabled).ca).toEqual([FIRST.trim()])
 })
@@ -24,9 +25,13 @@ test.each([
 })
 
 test.each([
-  ['its first dash', SECOND.slice(1)],
-  ['its END line', SECOND.replace(/-----END.*/, '')],
-])('names the line of a block that lacks %s', (_, damaged) => {
+  ['lacks its first dash', SECOND.slice(1)],
+  ['lacks its END line', SECOND.replace(/-----END.*/, '')],
+  ['has a sixth dash', `-${SECOND}`],
+  ['lacks a line', SECOND.split('\n').toSpliced(3, 1).join('\n')],
+  ['has a foreign character', SECOND.replace('\nM', '\n!')],
+])('names the line of a block that %s', (_, damaged) => {
   const line = FIRST.split('\n').length
-  expect(() => trustAuthorities(FIRST + damaged + FIRST)).toThrow(`line ${line} of tls.ca`)
+  expect(() => trustAuthorities(FIRST + damaged + FIRST)).toThrow(`line ${line} of tls.ca `)
+  expect(() => trustAuthorities([FIRST, damaged])).toThrow('line 1 of tls.ca[1] ')
 })

@@ -153,14 +153,17 @@ test('reads every certificate in a CA file, and rejects an incomplete one', asyn
   const withoutLine = authority.ca.replace(/\n.*/, '')
   await expect(read(complete + withoutLine)).rejects.toThrow(`certificate at line ${line} of`)
   expect(await read(`${complete}RETIRED ${authority.ca}`)).toBe(complete)
+  const relabelled = authority.ca.replaceAll(' CERTIFICATE', ' DISABLED CERTIFICATE')
+  expect(await read(complete + relabelled)).toBe(complete)
+  await expect(read(relabelled)).rejects.toThrow('no certificate but DISABLED CERTIFICATE')
 })
 
-test('accepts an OpenSSL TRUSTED CERTIFICATE as a CA', async () => {
+test('accepts an OpenSSL TRUSTED CERTIFICATE as a CA, and keeps its settings', async () => {
   const trust = Buffer.from('300c300a06082b06010505070301', 'hex')
   const bytes = Buffer.concat([derOf(authority.ca), trust]).toString('base64')
   const text = `-----BEGIN TRUSTED CERTIFICATE-----\n${bytes}\n-----END TRUSTED CERTIFICATE-----\n`
   const read = await readAuthorities(authority.write('trusted.pem', text))
-  expect(read).toBe(String(new X509Certificate(authority.ca)))
+  expect(read.replaceAll('\n', '')).toBe(text.replaceAll('\n', ''))
 })
 
 test('loads a private key in SEC1 format', async () => {

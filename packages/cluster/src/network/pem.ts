@@ -56,6 +56,11 @@ export function readPem(bytes: Uint8Array): PemBlock[] {
   return blocks
 }
 
+/** Whether OpenSSL reads a block with this label as a certificate. */
+export function isCertificateLabel(label: string): boolean {
+  return /^(?:X509 |TRUSTED )?CERTIFICATE$/.test(label)
+}
+
 function toBlock(label: string, body: string, line: number): PemBlock {
   const base64 = body.replace(HEADERS, '')
   if (/[^A-Za-z0-9+/=\s]/.test(base64)) throw damaged(line, 'has a character that is not Base64')

@@ -6,7 +6,7 @@ import { checkObject, checkOptionNames, checkString } from '@coracle/raft-core/c
 import type { TlsMaterial } from '@coracle/transport-tcp'
 import type { Log } from '@coracle/raft-core/log'
 import { fileWatcher } from '../file-watcher.ts'
-import { type PemBlock, readPem } from './pem.ts'
+import { isCertificateLabel, type PemBlock, readPem } from './pem.ts'
 
 /** Paths of the PEM files for mutual TLS. */
 export interface TlsFiles {
@@ -95,7 +95,7 @@ function joinBlocks(blocks: readonly PemBlock[]): string {
  * this: it ignores a truncated CA certificate, and trusts the public CAs if `ca` is empty.
  */
 function parseCertificates(blocks: readonly PemBlock[]): X509Certificate[] {
-  const certificates = blocks.filter(({ label }) => label.endsWith('CERTIFICATE'))
+  const certificates = blocks.filter(({ label }) => isCertificateLabel(label))
   if (certificates.length === 0) throw new Error('the file contains no certificate')
   return certificates.map(({ text, line }) => {
     try {

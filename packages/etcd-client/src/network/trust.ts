@@ -10,9 +10,16 @@ import * as x509 from '@peculiar/asn1-x509'
 
 type Trust = Pick<SecureContextOptions, 'ca' | 'allowPartialTrustChain'>
 
+interface Authority {
+  /** The PEM block, which can also have trust settings. */
+  readonly block: string
+  readonly certificate: X509Certificate
+}
+
 /** Matches a block with the text before it on its line, or else the first line of DER content outside any block. */
 const PEM_BLOCK =
   /(?<=^|-----)(.*?)(-----BEGIN ([A-Z0-9 ]+)-----(?:(?!-----BEGIN )[\s\S])*?-----END \3-----)|^[ \t]*MI[A-Za-z0-9+/]{58}/gm
+const CERTIFICATE_LABEL = /^(?:X509 |TRUSTED )?CERTIFICATE$/
 const NETSCAPE_TYPE = '2.16.840.1.113730.1.1'
 
 /**
@@ -25,8 +32,7 @@ export function trustAuthorities(
   onIgnored?: (certificate: X509Certificate) => void,
 ): Trust {
   const anchors: string[] = []
-  for (const block of splitPem(ca)) {
-    const certificate = new X509Certificate(block)
+  for (const { block, certificate } of parsePem(ca)) {
     if (signsWithoutBeingAuthority(certificate)) onIgnored?.(certificate)
     else anchors.push(block)
   }
@@ -49,7 +55,7 @@ export function checkHostName(
   if (names.includes(`dns:${name}`) || names.includes(`dns:${wildcard}`)) return undefined
   const refusal = checkServerIdentity(host, certificate)
   if (refusal !== undefined || !ca) return refusal
-  if (splitPem(ca).some((block) => isRoot(new X509Certificate(block)))) return undefined
+  if (parsePem(ca).some((each) => isRoot(each.certificate))) return undefined
   const reason = `the certificate has no subject alternative name (SAN) for ${host}`
   return Object.assign(new Error(reason), { code: 'ERR_TLS_CERT_ALTNAME_INVALID' })
 }
@@ -67,15 +73,28 @@ function checkAddress(host: string, certificate: PeerCertificate): Error | undef
 }
 
 /** As in OpenSSL, text before BEGIN on the same line disables a block. Throws a TypeError if a block is damaged. */
-function splitPem(ca: NonNullable<Trust['ca']>): readonly string[] {
-  return [ca].flat().flatMap((pem) => {
+function parsePem(ca: NonNullable<Trust['ca']>): readonly Authority[] {
+  return [ca].flat().flatMap((pem, at) => {
     const text = Buffer.from(pem).toString()
-    return [...text.matchAll(PEM_BLOCK)].flatMap(({ 1: prefix, 2: block, 3: label, index }) => {
-      if (block !== undefined) return !prefix?.trim() && label?.endsWith('CERTIFICATE') ? block : []
-      const line = Math.max(1, text.slice(0, index).split('\n').length - 1)
-      throw new TypeError(
-        `the PEM block at line ${line} of tls.ca has no valid BEGIN or END line: correct or delete the block`,
-      )
+    const name = Array.isArray(ca) ? `tls.ca[${at}]` : 'tls.ca'
+    return [...text.matchAll(PEM_BLOCK)].flatMap((match) => {
+      const { 1: prefix = '', 2: block, 3: label = '', index } = match
+      const damaged = (flaw: string, options?: ErrorOptions): TypeError => {
+        // Without a block, the match starts on the line after BEGIN.
+        const line = text.slice(0, index).split('\n').length - (block === undefined ? 1 : 0)
+        return new TypeError(
+          `the PEM block at line ${Math.max(1, line)} of ${name} ${flaw}: correct or delete the block`,
+          options,
+        )
+      }
+      if (block === undefined || /^-+$/.test(prefix.trim()))
+        throw damaged('has no valid BEGIN or END line')
+      if (prefix.trim() !== '' || !CERTIFICATE_LABEL.test(label)) return []
+      try {
+        return { block, certificate: new X509Certificate(block) }
+      } catch (cause) {
+        throw damaged('is not a valid certificate', { cause })
+      }
     })
   })
 }

@@ -1,6 +1,7 @@
 /** Reads certificate, private key, CA and CRL files. */
 import { createPrivateKey, type KeyObject, X509Certificate } from 'node:crypto'
 import { readFile } from 'node:fs/promises'
+import { isCertificateLabel } from '@coracle/cluster/internal'
 import { OperatorError } from '../operator-error.ts'
 import { type Block, blocksIn } from './pem.ts'
 import { parseRevocationList, type RevocationList } from './revoked.ts'
@@ -37,19 +38,19 @@ export async function readPair({ certFile, keyFile }: PairFiles): Promise<Pair> 
   // invalid.
   const certificates = await readCertificates(certFile)
   const key = await readKey(keyFile)
-  if (certificates[0]?.checkPrivateKey(key) !== true)
+  if (certificates[0]?.certificate.checkPrivateKey(key) !== true)
     throw new CertificateError(
       `the certificate in ${certFile} does not match the key in ${keyFile}`,
     )
   return {
-    cert: formatPem(certificates),
+    cert: certificates.map(({ certificate }) => String(certificate)).join(''),
     key: key.export({ type: 'pkcs8', format: 'pem' }).toString(),
   }
 }
 
 /** Reads CA certificates from a file. Rejects with a {@link CertificateError}. */
 export async function readAuthorities(file: string): Promise<string> {
-  return formatPem(await readCertificates(file))
+  return (await readCertificates(file)).map(({ pem }) => pem).join('')
 }
 
 /** Reads all certificate revocation lists in a file. Rejects with a {@link CertificateError}. */
@@ -75,20 +76,23 @@ export async function readRevoked(file: string): Promise<readonly RevocationList
   )
 }
 
-function formatPem(certificates: readonly X509Certificate[]): string {
-  return certificates.map(String).join('')
+interface StoredCertificate {
+  readonly certificate: X509Certificate
+  /** Keeps the settings of a TRUSTED CERTIFICATE block, with which OpenSSL limits a CA to clients or to servers. */
+  readonly pem: string
 }
 
 /** Rejects if the file contains no certificate. */
-export async function readCertificates(file: string): Promise<readonly X509Certificate[]> {
+export async function readCertificates(file: string): Promise<readonly StoredCertificate[]> {
   const blocks = await readBlocks(file)
-  // This includes OpenSSL's TRUSTED CERTIFICATE blocks, unless their settings exclude TLS.
-  const found = blocks.filter(({ label }) => label === null || label.endsWith('CERTIFICATE'))
+  const found = blocks.filter(({ label }) => label === null || isCertificateLabel(label))
   if (found.length === 0)
     throw new CertificateError(`${file} contains no certificate${describeFoundBlocks(blocks)}`)
-  return found.map(({ der, line }) => {
+  return found.map(({ label, der, text, line }) => {
     try {
-      return new X509Certificate(der)
+      const trusted = label === 'TRUSTED CERTIFICATE' ? text : undefined
+      const certificate = new X509Certificate(trusted ?? der)
+      return { certificate, pem: trusted ?? String(certificate) }
     } catch (cause) {
       throw new CertificateError(
         `the certificate at line ${line} of ${file} is invalid or incomplete: correct or delete it`,

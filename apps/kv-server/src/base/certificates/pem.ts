@@ -4,6 +4,8 @@ import { type PemBlock, readPem } from '@coracle/cluster/internal'
 export interface Block extends Pick<PemBlock, 'der' | 'isEncrypted' | 'line'> {
   /** The PEM label, such as `CERTIFICATE`. Null for DER input. */
   readonly label: string | null
+  /** The block in PEM. Absent for DER input. */
+  readonly text?: string
 }
 
 /** Parses a PEM or DER file into blocks. Returns an empty array for any other format. Throws like `readPem`. */

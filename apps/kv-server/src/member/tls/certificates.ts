@@ -125,14 +125,14 @@ async function readMaterial(config: TlsConfig): Promise<Material> {
   const { minVersion, maxVersion, ciphers, side, trustedCaFile, crlFile } = config
   const flags = FLAGS[side]
   const ignored: X509Certificate[] = []
-  const authorities =
+  const stored =
     trustedCaFile === null ? [] : await readCertificates(trustedCaFile).catch(blameFlags(flags.ca))
+  const authorities = stored.map(({ certificate }) => certificate)
+  const anchors = stored.map(({ pem }) => pem)
   const shared = {
     minVersion,
     maxVersion,
-    ...(trustedCaFile === null
-      ? {}
-      : trustAuthorities(authorities.map(String), (each) => ignored.push(each))),
+    ...(trustedCaFile === null ? {} : trustAuthorities(anchors, (each) => ignored.push(each))),
     ...(ciphers === null ? {} : { ciphers }),
   }
   const pair = await readPair(config).catch(blameFlags(...flags.pair))

@@ -47,7 +47,8 @@ ${table(
 
 Durations use Go syntax, such as \`300ms\`, \`90s\` or \`1h30m\`. Certificates, keys and revocation lists can be PEM
 or DER. Text between PEM blocks is ignored, and a damaged block is an error. To disable a block, put text such as \`#\` before its \`BEGIN\`, on the same line.
-A CA is also disabled if \`openssl x509 -addreject\` excludes it from TLS. Other text files can be UTF-8, or UTF-16 with a byte order mark.
+A CA is also disabled by a label other than \`CERTIFICATE\`, \`X509 CERTIFICATE\` and \`TRUSTED CERTIFICATE\`, or if \`openssl x509 -addreject\` excludes it from TLS.
+With \`-addtrust\`, it verifies only the listed purposes, so a CA for peers needs both \`serverAuth\` and \`clientAuth\`. Other text files can be UTF-8, or UTF-16 with a byte order mark.
 
 \`--data-dir\` defaults to \`<name>.coracle\`. In \`periodic\` mode, \`--auto-compaction-retention\` defaults to \`1h\`
 unless the cluster was [migrated from etcd](migrating-from-etcd.md#history-retention).

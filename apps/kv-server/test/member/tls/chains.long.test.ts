@@ -199,3 +199,21 @@ test.each([
   const certificate = new X509Certificate(cert).toLegacyObject()
   expect(checkHostName(host, certificate, ca) === undefined).toBe(isValid)
 })
+
+test.each([
+  ['serverAuth', '01', false],
+  ['clientAuth', '02', true],
+])('a CA that is trusted only for %s verifies only that side', async (_, purpose, isForClients) => {
+  const { cert, key } = folder.issue()
+  const settings = Buffer.from(`300c300a06082b060105050703${purpose}`, 'hex')
+  const der = Buffer.concat([new X509Certificate(folder.ca).raw, settings]).toString('base64')
+  const ca = `-----BEGIN TRUSTED CERTIFICATE-----\n${der}\n-----END TRUSTED CERTIFICATE-----\n`
+  using certificates = await openChain({ ca, cert, key })
+  const listen = ['https://127.0.0.1:0']
+  await using server = await startServer({ listen, ...clientSecurity(certificates) })
+  const client = { cert, key, rejectUnauthorized: false }
+  expect(await isServed(server.addresses[0]!, client)).toBe(isForClients)
+  const { whenCalling, checkServerIdentity } = peerSecurity(certificates)
+  const call = byPeer({ ...whenCalling, checkServerIdentity })
+  expect(await isTrusted({ ca, cert, key }, call)).toBe(!isForClients)
+})
