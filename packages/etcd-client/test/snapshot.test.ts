@@ -16,12 +16,12 @@ test('a snapshot follows a linearizable read on the same member, also when it is
   for (const response of [{}, errors.stopped, {}, CHUNK]) await (await next()).answer(response)
   expect(await chunk).toMatchObject({ done: false })
   expect(calls.map(({ name, endpoint }) => `${name} ${endpoint}`)).toEqual([
-    'MemberList 0',
+    'Range 0',
     'Snapshot 0',
-    'MemberList 1',
+    'Range 1',
     'Snapshot 1',
   ])
-  expect(calls[0]?.requests).toMatchObject([{ linearizable: true }])
+  expect(calls[0]?.requests).toMatchObject([{ serializable: false }])
 })
 
 test('a snapshot is not taken from a member that replaced the confirmed one', async () => {
