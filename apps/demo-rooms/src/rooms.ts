@@ -55,15 +55,17 @@ export class Rooms implements AsyncDisposable {
     const isInitial = processes.has(self.id)
     if (!isInitial) processes.set(self.id, { ...self, isDrained: true })
 
+    const listPeers = () => Array.from(processes.values(), ({ id, address }) => ({ id, address }))
+
     function updatePeers(changed: Iterable<Process>): void {
       for (const process of changed) processes.set(process.id, process)
-      host.setPeers([...processes.values()])
+      host.setPeers(listPeers())
     }
 
     const host = await startGroupHost<Room | Catalog>({
       transport,
       disk,
-      peers: [...processes.values()],
+      peers: listPeers(),
       unloadAfterMs: UNLOAD_AFTER_MS,
       maxLoadedGroups: MAX_LOADED_ROOMS,
       start: (group, name) =>

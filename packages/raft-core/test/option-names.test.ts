@@ -1,6 +1,7 @@
 import { describe, expect, test } from 'vitest'
 import { START_OPTIONS } from '../src/node/node.ts'
 import { checkOptionNames, checkPropertyNames, suggestName } from '../src/option-names.ts'
+import { bootstrapMembership } from '../src/types.ts'
 import { voters } from './support/messages.ts'
 import { World } from './support/world.ts'
 
@@ -73,6 +74,9 @@ test("a node's methods reject unknown names, without an effect", async () => {
     node.changeMembership([{ type: 'add-learner', peer, ...typo }]),
     node.changeMembership([{ type: 'remove', id: 'a', ...typo }]),
     node.replaceMember({ old: 'a', replacement: peer, ...typo }),
+    node.addMember({ ...peer, ...typo }),
+    node.changeMembership([{ type: 'add-learner', peer: { ...peer, ...typo } }]),
+    node.replaceMember({ old: 'a', replacement: { ...peer, ...typo } }),
   ].map((call) => call.catch(String))
   expect(() => node.watch(typo)).toThrow('unknown option typo')
   expect(() => node.backup(typo)).toThrow('unknown option typo')
@@ -80,6 +84,16 @@ test("a node's methods reject unknown names, without an effect", async () => {
   for (const error of await Promise.all(calls))
     expect(error).toMatch(/^TypeError: .*unknown option typo/)
   expect(node.status()).toEqual(before)
+})
+
+test.each(['learner', 'isLearner'])('a peer with %s does not become a voter', async (name) => {
+  await using world = await World.of(['a'])
+  const { node } = world.at('a')
+  const peer = { id: 'b', address: 'b', [name]: true }
+  const advice = `unknown option ${name}: add a learner with changeMembership`
+  expect(() => bootstrapMembership([peer])).toThrow(advice)
+  await expect(node.addMember(peer)).rejects.toThrow(advice)
+  await expect(world.start('b', { membership: [peer] })).rejects.toThrow(advice)
 })
 
 test('read and propose can share their options', async () => {

@@ -18,14 +18,14 @@ const { table, queue } = await load('tables')
 const server = await (await load('etcd-api')).startServer({ listen: ['127.0.0.1:0'] })
 const { client } = server
 
-const peer = { id: 'a', address: '' }
+const peer = () => ({ id: 'a', address: '' })
 const pem = { key: readFileSync('key'), cert: readFileSync('cert'), ca: readFileSync('cert') }
 const directory = () => mkdtempSync('./data-')
 const located = () => ({ location: directory() })
 const transport = () => memoryNetwork().transport('a')
 const stateful = () => ({ stateMachine: kvStateMachine() })
 const node = () => [
-  { id: 'a', membership: [peer], storage: memoryStorage(), transport: transport(), ...stateful() },
+  { id: 'a', membership: [peer()], storage: memoryStorage(), transport: transport(), ...stateful() },
 ]
 const network = () => [
   { id: 'a', cluster: 'test', listen: { host: '127.0.0.1', port: 0 }, tls: { ...pem } },
@@ -46,16 +46,16 @@ const ARGUMENTS = {
   startGroupHost: () => [
     {
       id: 'a',
-      peers: [peer],
+      peers: [peer()],
       transport: transport(),
       disk: sharedLevelStorage(located()),
       start: task,
     },
   ],
-  sharedTransport: () => [transport()],
+  sharedTransport: () => [transport(), { id: 'a' }],
   runWhileLeader: async () => [await create('raft-core', ['startNode']), task],
   copyStorage: () => [memoryStorage(), memoryStorage()],
-  recoverCluster: () => [memoryStorage()],
+  recoverCluster: () => [memoryStorage(), { id: 'a' }],
   bootstrapFromState: () => [memoryStorage()],
   restoreNode: () => [memoryStorage(), noChunks()],
   restoreKvStore: () => [memoryStorage(), noChunks()],
@@ -97,7 +97,7 @@ const ARGUMENTS = {
   '*.lead': () => [task],
   '*.propose': () => [Uint8Array.of(1)],
   '*.changeMembership': () => [[]],
-  '*.addMember': () => [peer],
+  '*.addMember': () => [peer()],
   '*.replaceMember': () => [{ old: 'a', replacement: { id: 'b', address: 'b' } }],
   '*.reconfigure': () => [{}],
   '*.lease': () => [60],

@@ -14,6 +14,7 @@ const EXEMPT = [
   /\.(?:trace|onTimer|attach|report|watchStream|measure\w+) |^linearizability \w+\./,
   // The methods of the storage, transport and state machine contracts, which only a node calls.
   /\.(?:adopt|append|apply|entries|isRunningAt|persist|send|onMessage|(?:load|on|read|send|write)Snapshot) |\.compact position/,
+  /(?<!sharedTransport|startGroupHost)\.setPeers /,
   // The state machine's requests mirror etcd's messages, and come from a decoder.
   /^kv-state-machine \S+ (?:command|request|interval|identity|pairs|__1)\b/,
   // These are clients like that of `etcdClient`.
@@ -21,10 +22,7 @@ const EXEMPT = [
 ]
 const CORE = /^(?:raft-core|kv-state-machine|storage-|transport-)/
 
-const objects = listOptionObjects()
-  .filter(({ title }) => !EXEMPT.some((each) => each.test(title)))
-  // An application may describe its members with more properties than a peer has.
-  .filter(({ names }) => names.join() !== 'id,address')
+const objects = listOptionObjects().filter(({ title }) => !EXEMPT.some((each) => each.test(title)))
 
 /** A member in a worker thread implements the same methods separately. */
 const inWorker = objects

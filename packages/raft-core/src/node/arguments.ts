@@ -14,6 +14,7 @@ import {
   type NameHints,
   wrongType,
 } from '../arguments/checks.ts'
+import { checkPeerNames } from '../arguments/peer-names.ts'
 import { encodeMembership } from '../codec/records.ts'
 import { type DurableStateMachine, isDurable } from '../contracts/durable-state-machine.ts'
 import type { StateMachine } from '../contracts/state-machine.ts'
@@ -133,6 +134,7 @@ export function textFrom(name: string, text: string): string {
 
 export function peerFrom(name: string, peer: Peer): Peer {
   checkObject(name, peer)
+  checkPeerNames(name, peer)
   return { id: idFrom(`${name}.id`, peer.id), address: textFrom(`${name}.address`, peer.address) }
 }
 
