@@ -220,6 +220,20 @@ test('a restore derives the new term from the clock by default', async () => {
   await expect(restoreAt('2030-01-01', { bumpTerm: -1 })).rejects.toThrow('bumpTerm')
 })
 
+test('a restore that directly follows another leaves no term above that of the next restore', async () => {
+  const original = await buffer((await start({})).backup())
+  const restoreAndServe = async (backup: Uint8Array) => {
+    const disk = memoryDisk()
+    await restoreBackup(backup, { storage: disk.open() })
+    disk.crash()
+    await using member = await startInRealTime({ storage: disk.open() })
+    await member.node.read()
+    return { term: member.node.status().term, backup: await buffer(member.backup()) }
+  }
+  const second = await restoreAndServe((await restoreAndServe(original)).backup)
+  expect((await restoreAndServe(original)).term).toBeGreaterThan(second.term)
+})
+
 test('iterating over a backup stream does not skip chunks that are already buffered', async () => {
   const backup = (await startInRealTime({})).backup() as Readable
   await once(backup, 'readable')

@@ -7,7 +7,8 @@
  * writes.
  */
 import { checkInteger } from '../../arguments/checks.ts'
-import type { Environment } from '../../platform/environment.ts'
+import { type Environment, systemEnvironment } from '../../platform/environment.ts'
+import { sleep } from '../../platform/waiting.ts'
 import { RECOVERY_TERM_STEP } from '../../types.ts'
 
 /** 2025-01-01T00:00:00Z. */
@@ -31,6 +32,21 @@ const STEP = 1_000_000_000
 export function raise(last: number, bump: number | undefined, environment: Environment): number {
   const term = raiseTo(counterAt(environment.timeOfDay?.() ?? 0), last, bump)
   return bump === undefined ? Math.max(term, last + RECOVERY_TERM_STEP) : term
+}
+
+/**
+ * A restore that directly follows another can put its term up to a second ahead of the clock. This waits for the
+ * clock, so that the next restore gets a higher term. It does not wait for a custom clock, which may stand still.
+ */
+export async function untilClockPasses(
+  term: number,
+  custom: Environment | undefined,
+): Promise<void> {
+  if (custom !== undefined) return
+  const environment = systemEnvironment()
+  const lead = term - counterAt(environment.timeOfDay?.() ?? 0)
+  // A timer can fire a millisecond early.
+  if (lead > 0 && lead <= RECOVERY_TERM_STEP) await sleep(environment, lead / COUNTS_PER_MS + 2)
 }
 
 /** Returns the clock-based counter at `timeMs`, in milliseconds since 1970. */
