@@ -123,7 +123,7 @@ export interface Command {
   /**
    * A view into a buffer that may also hold other commands, so respect its `byteOffset`, and never
    * modify or transfer the buffer. Retaining the view retains the buffer: at most 8 KiB for a small
-   * command on the node that proposed it, and a whole message or storage read elsewhere. Copy any
+   * command on a leader that proposed it, and a whole message or storage read elsewhere. Copy any
    * bytes that the state keeps.
    */
   readonly data: Uint8Array

@@ -45,7 +45,7 @@ export interface Storage extends AsyncDisposable {
   append(batch: AppendBatch): Promise<void> | undefined
 
   /**
-   * Reads the entries in [from, to), up to `maxBytes` of data. Always returns at least one entry.
+   * Reads as many entries of [from, to) as fit in `maxBytes` of data, but always at least one.
    * Rejects with `COMPACTED` if `from` was compacted, and with a RangeError if the range is empty
    * or extends past the end of the log. Reads are atomic with respect to concurrent `append` and
    * `compact` calls.
