@@ -142,6 +142,16 @@ describe('a member that applies a grant late', () => {
     return await write(cluster, 'a', ttl)
   }
 
+  test('does not delay the first read of a new sole member', async () => {
+    const cluster = await RestartingCluster.of('a')
+    const written = cluster.at('a').put('key', '', { ttl: 60 })
+    cluster.clockErrorMs.a = 4_000
+    await written
+    const startedAt = cluster.now()
+    expect(await cluster.at('a').get('key')).not.toBeNull()
+    expect(cluster.now() - startedAt).toBeLessThan(500)
+  })
+
   test('corrects its timers each time', async () => {
     const cluster = await RestartingCluster.of('abc')
     for (let round = 0; round < 2; round++) {
@@ -397,6 +407,13 @@ describe('no call sees a key that expired during an outage', () => {
     await cluster.start(ids)
     for (const seen of await Promise.all(Array.from(ids, (id) => firstCalls(cluster, id))))
       expect(seen).toEqual(NOT_SEEN)
+  })
+
+  test('a deletion does not count it', async () => {
+    const cluster = await prepare('abc')
+    await cluster.outage(HOUR_MS)
+    await cluster.start('abc')
+    expect(await cluster.at('a').delete('key')).toMatchObject({ deleted: 0 })
   })
 
   test('on a member that kept running without a quorum', async () => {

@@ -14,7 +14,7 @@ import { checkPropertyNames } from '../../option-names.ts'
 import { processOf } from '../../shared-transport/replica-id.ts'
 import type { NodeId, Peer } from '../../types.ts'
 import { warnThrough } from '../../warnings/callbacks.ts'
-import { type Warn } from '../../warnings/warnings.ts'
+import type { Warn } from '../../warnings/warnings.ts'
 import type { GroupHostOptions, GroupSelection, HostedGroup, Move } from '../contract.ts'
 
 /** Leaves space for a generation within the 255 bytes of a node id. */
