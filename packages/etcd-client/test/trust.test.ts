@@ -35,3 +35,12 @@ test.each([
   expect(() => trustAuthorities(FIRST + damaged + FIRST)).toThrow(`line ${line} of tls.ca `)
   expect(() => trustAuthorities([FIRST, damaged])).toThrow('line 1 of tls.ca[1] ')
 })
+
+test.each([
+  ['a path', 'ca.pem'],
+  ['a quoted value', `"${FIRST}"`],
+  ['UTF-16', Buffer.from(FIRST, 'utf16le')],
+  ['an empty file', Buffer.alloc(0)],
+])('rejects %s, which has no certificate', (_, ca) => {
+  expect(() => trustAuthorities(ca)).toThrow('tls.ca contains no certificate')
+})

@@ -96,7 +96,7 @@ function joinBlocks(blocks: readonly PemBlock[]): string {
  */
 function parseCertificates(blocks: readonly PemBlock[]): X509Certificate[] {
   const certificates = blocks.filter(({ label }) => isCertificateLabel(label))
-  if (certificates.length === 0) throw new Error('the file contains no certificate')
+  if (certificates.length === 0) throw new Error('the file contains no certificate in PEM format')
   return certificates.map(({ text, line }) => {
     try {
       return new X509Certificate(text)

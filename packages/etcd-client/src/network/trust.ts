@@ -31,8 +31,13 @@ export function trustAuthorities(
   ca: NonNullable<Trust['ca']>,
   onIgnored?: (certificate: X509Certificate) => void,
 ): Trust {
+  const authorities = parsePem(ca)
+  if (authorities.length === 0)
+    throw new TypeError(
+      'tls.ca contains no certificate: pass PEM text in UTF-8, in which -----BEGIN CERTIFICATE----- starts a line',
+    )
   const anchors: string[] = []
-  for (const { block, certificate } of parsePem(ca)) {
+  for (const { block, certificate } of authorities) {
     if (signsWithoutBeingAuthority(certificate)) onIgnored?.(certificate)
     else anchors.push(block)
   }
