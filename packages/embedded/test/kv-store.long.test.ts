@@ -16,7 +16,7 @@ import { recoverEmbedded, restoreEmbedded } from '../src/index.ts'
 
 async function withStore<Result>(
   location: string,
-  work: (kv: Omit<KvStore, 'node'>, backup: () => Promise<Buffer>) => Promise<Result>,
+  work: (kv: Omit<KvStore, 'node' | 'backup'>, backup: () => Promise<Buffer>) => Promise<Result>,
 ): Promise<Result> {
   await using files = fileStateFiles({ location: join(location, 'state') })
   await using stateMachine = durableKvStateMachine(files)

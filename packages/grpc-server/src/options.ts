@@ -187,7 +187,7 @@ export function checkOptions(options: GrpcServerOptions): void {
     throw new TypeError('ready must be a promise')
   if (options.deadlineStatus !== undefined) checkStatus('deadlineStatus', options.deadlineStatus)
   checkOptionNames('grpcServer', options, OPTIONS)
-  checkOptionNames('limits', options.limits ?? {}, Object.keys(DEFAULTS) as (keyof GrpcLimits)[])
+  checkOptionNames('limits', options.limits ?? {}, Object.keys(DEFAULTS))
   // A server without addresses does not use `tls`, and often shares it with another server.
   if (options.tls && options.listen?.length) checkTlsOptionNames('tls', options.tls)
 }

@@ -145,7 +145,7 @@ describe('a member that applies a grant late', () => {
   test('does not delay the first read of a new sole member', async () => {
     const cluster = await RestartingCluster.of('a')
     const written = cluster.at('a').put('key', '', { ttl: 60 })
-    cluster.clockErrorMs.a = 4_000
+    cluster.clockErrorMs['a'] = 4_000
     await written
     const startedAt = cluster.now()
     expect(await cluster.at('a').get('key')).not.toBeNull()

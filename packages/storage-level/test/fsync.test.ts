@@ -152,7 +152,7 @@ describe("on macOS, where LevelDB's sync leaves the data in the drive's cache", 
 
   test('a write to a shared directory is acknowledged after a flush', async () => {
     mockFlush()
-    await using disk = sharedStorage(opener({ isShared: true }), () => {})
+    await using disk = sharedStorage(opener({ isShared: true }))
     await using storage = disk.group('a')
     await expectFlushed(storage)
   })

@@ -25,7 +25,13 @@ const located = () => ({ location: directory() })
 const transport = () => memoryNetwork().transport('a')
 const stateful = () => ({ stateMachine: kvStateMachine() })
 const node = () => [
-  { id: 'a', membership: [peer()], storage: memoryStorage(), transport: transport(), ...stateful() },
+  {
+    id: 'a',
+    membership: [peer()],
+    storage: memoryStorage(),
+    transport: transport(),
+    ...stateful(),
+  },
 ]
 const network = () => [
   { id: 'a', cluster: 'test', listen: { host: '127.0.0.1', port: 0 }, tls: { ...pem } },

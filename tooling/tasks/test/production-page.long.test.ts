@@ -2,7 +2,7 @@
 import { spawnSync } from 'node:child_process'
 import { existsSync } from 'node:fs'
 import { copyFile, readFile, readlink, rename, symlink, writeFile } from 'node:fs/promises'
-import { get } from 'node:http'
+import { get as httpGet } from 'node:http'
 import { join } from 'node:path'
 import { isInstalled } from '@coracle/tooling-test-support'
 import { describe, expect, test } from 'vitest'
@@ -287,7 +287,7 @@ describe.runIf(['sh', 'curl', 'openssl'].every(isInstalled))("the page's command
 
     const readWith = (headers: Record<string, string>) =>
       new Promise((resolve, reject) => {
-        get(url, { headers }, (response) => resolve(response.resume().statusCode)).on(
+        httpGet(url, { headers }, (response) => resolve(response.resume().statusCode)).on(
           'error',
           reject,
         )

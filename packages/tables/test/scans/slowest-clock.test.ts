@@ -103,7 +103,7 @@ test('a long pass of a fast process stops once a correct process starts', async 
   const writer = bench.open(TABLES)
   for (let from = 0; from < 400; from += 20)
     await writer.transaction(({ rooms }) => {
-      for (let id = from; id < from + 20; id++) rooms.put(id, { until: HOUR_MS })
+      for (let id = from; id < from + 20; id++) rooms.put(String(id), { until: HOUR_MS })
     })
   await writer.close()
   bench.open(TABLES, { delayMs: 200 }).link.skewMs = 2 * HOUR_MS
