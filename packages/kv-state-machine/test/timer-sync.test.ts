@@ -246,6 +246,56 @@ describe('a member that applies a grant late', () => {
   })
 })
 
+describe('while a member with a wrong clock keeps writing', () => {
+  /** Each put needs another lease. Returns a function that stops the puts. */
+  function keepWriting(cluster: RestartingCluster, id: string): () => Promise<void> {
+    const stop = new AbortController()
+    const puts: Promise<unknown>[] = []
+    const writing = (async () => {
+      for (let count = 0; !stop.signal.aborted; count++) {
+        puts.push(cluster.at(id).put('other', '', { ttl: 1 + ((count * 7) % 39) }))
+        await cluster.sleep(40)
+      }
+      await Promise.all(puts)
+    })()
+    return () => {
+      stop.abort()
+      return writing
+    }
+  }
+
+  test('a restarted member on a slow link sends its request', async () => {
+    const cluster = await RestartingCluster.of('abc', {}, { c: 10_000 })
+    await write(cluster, 'a', 3_600)
+    cluster.network.delay(50)
+    const stop = keepWriting(cluster, 'a')
+    await cluster.sleep(3_000)
+    await cluster.stop('c')
+    await cluster.start('c')
+    const startedAt = cluster.now()
+    expect(await cluster.at('c').get('key')).not.toBeNull()
+    expect(cluster.now() - startedAt).toBeLessThan(2_500)
+    await stop()
+  })
+
+  test('the only running member responds to that writer after its restart', async () => {
+    const cluster = await RestartingCluster.of('abc')
+    await cluster.at('a').put('old', '', { ttl: 86_400 })
+    await cluster.sleep(10_000)
+    await cluster.stop('bc')
+    cluster.clockErrorMs['b'] = -24 * HOUR_MS
+    await cluster.start('b')
+    await cluster.at('b').put('key', '', { ttl: 3_600 })
+    await cluster.sleep(10_000)
+    expect(requestsAt(cluster, 'a')).toEqual([])
+    cluster.clockErrorMs['b'] = 0
+    await cluster.sleep(310_000)
+    await cluster.start('c')
+    await cluster.sleep(5_000)
+    expect(await cluster.at('a').get('key')).not.toBeNull()
+  })
+})
+
 describe('without a response', () => {
   /** Only a and b return, and b has no expiring key, so its clock does not count. */
   async function bareMajority(): Promise<RestartingCluster> {

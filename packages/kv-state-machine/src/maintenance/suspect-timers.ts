@@ -80,6 +80,14 @@ export class SuspectTimers {
     this.#skew = { ms, untilMs: environment.now() + SKEW_LIFETIME_MS }
   }
 
+  /** Whether no suspect timer is late by the wall clock that is `offsetMs` ahead of the monotonic clock. */
+  areOnTimeBy(offsetMs: number): boolean {
+    const aheadMs = this.#timeOfDay() - this.#parts.environment.now() - offsetMs
+    return (
+      aheadMs > OVERDUE_MS && [...this.ids].every((id) => this.#lateMs(id) - aheadMs <= OVERDUE_MS)
+    )
+  }
+
   /** Whether a suspect lease is overdue by its ID and this member's wall clock, and a response can be expected. */
   seemExpired(): boolean {
     const limit = this.#timeOfDay() - this.#skewMs() - OVERDUE_MS

@@ -16,7 +16,8 @@
  *    latest time that a majority of the clocks has reached. One clock that is ahead thus has no effect, unless
  *    it is the only one. A member that has only lagged goes first, because it can vouch for its other timers.
  * 4. If half of the voters have only lagged, no majority has restarted, and the writer's clock may be behind.
- *    They respond as in step 2.
+ *    They respond as in step 2. So does a member whose timers are right by the clock in a restarted member's
+ *    request: that member wrote with a slow clock, and cannot respond itself.
  *
  * A member of 2.1 applies all these commands, but never responds. Timers then stay late, which is the safe direction.
  */
@@ -68,6 +69,8 @@ export class TimerSync implements Disposable {
   #own = { id: 0n, sentAtMs: -Infinity }
   /** When this member first tried to send a request, since it was last synced. */
   #waitingSinceMs = Infinity
+  /** The newest request when this member last checkpointed its timers without responding. */
+  #sharedFor: bigint | undefined
   #hasWarned = false
   #hasWork = false
   #working: Promise<void> | null = null
@@ -167,16 +170,19 @@ export class TimerSync implements Disposable {
   async #requestAndRespond(): Promise<void> {
     const { environment } = this.#parts
     const { signal } = this.#disposed
-    while (!this.#hasWork && !signal.aborted) {
+    // The first pass is unconditional, because a suspect grant may arrive during every read barrier.
+    do {
+      if (!this.#isSynced())
+        this.#waitingSinceMs = Math.min(this.#waitingSinceMs, environment.now())
       if (this.#mayRequest()) await this.#request()
       const source = this.#isSynced() ? 'timers' : this.#fallback()
       if (source !== null) return await this.#respond(source)
       const isLate = this.#warnIfLate()
       // Only another request can help now. The timers of a lagged member are still better than inherited ones.
       if (isLate && this.#requests.has(this.#own.id) && this.#majorityClock() === null)
-        return this.#suspects.areInherited ? undefined : await this.#checkpoint('timers', [])
+        return this.#suspects.areInherited ? undefined : await this.#shareTimers()
       await sleep(environment, RETRY_MS, signal)
-    }
+    } while (!this.#hasWork && !signal.aborted)
   }
 
   #mayRequest(): boolean {
@@ -196,7 +202,6 @@ export class TimerSync implements Disposable {
       hasRestarted: this.#suspects.areInherited,
     })
     this.#own = { id, sentAtMs: environment.now() }
-    this.#waitingSinceMs = Math.min(this.#waitingSinceMs, this.#own.sentAtMs)
     try {
       await propose(this.#parts, { type: 'lease-grant', request: { id, ttl: REQUEST_TTL } })
     } catch (error) {
@@ -212,8 +217,12 @@ export class TimerSync implements Disposable {
     if (clock !== null) return environment.now() >= clock.usableAtMs ? clock : null
     if (this.#suspects.areInherited) return null
     const lagged = new Set<number>()
-    for (const { voter, hasRestarted } of this.#requests.values())
-      if (voter !== null && !hasRestarted) lagged.add(voter)
+    for (const [id, { expiresAt, voter, hasRestarted }] of this.#requests) {
+      if (voter === null) continue
+      const offsetMs = expiresAt - (this.#deadlines.get(id)?.deadline ?? NaN)
+      if (!hasRestarted) lagged.add(voter)
+      else if (this.#suspects.areOnTimeBy(offsetMs)) return 'timers'
+    }
     return lagged.size >= node.status().membership.voters.length / 2 ? 'timers' : null
   }
 
@@ -241,6 +250,13 @@ export class TimerSync implements Disposable {
       offsetMs,
       usableAtMs: offsets.size < peers.length ? lastRequestMs + waitMs : -Infinity,
     }
+  }
+
+  /** Checkpoints once for each request, and not for each suspect grant. */
+  async #shareTimers(): Promise<void> {
+    const newest = [...this.#requests.keys()].at(-1)
+    if (newest !== this.#sharedFor) await this.#checkpoint('timers', [])
+    this.#sharedFor = newest
   }
 
   async #respond(source: WallClock | 'timers'): Promise<void> {
