@@ -9,6 +9,7 @@ import { type Context, defineMachine, type ReplicaOptions } from '../src/index.t
 import { clusterOf, start } from './support.ts'
 
 const THREE = ['a', 'b', 'c']
+const FIVE = [...THREE, 'd', 'e']
 // Above 64 KiB, the log has no state digest, so only fingerprints can verify a replay.
 const initial = () => ({ sold: 0, free: 9, last: { seat: 0 }, padding: Buffer.alloc(70_000) })
 type Helper = (context: Context<ReturnType<typeof initial>>) => unknown
@@ -29,7 +30,7 @@ const sleep = (ms: number) =>
 async function deploy(machines: readonly Hall[], options: ReplicaOptions = {}) {
   const network = memoryNetwork({ environment: virtualTime() })
   const faults: { drops: (message: Message) => boolean } = { drops: () => false }
-  const run = clusterOf(THREE.slice(0, machines.length), {
+  const run = clusterOf(FIVE.slice(0, machines.length), {
     checkIntervalMs: 3_600_000,
     network: inProcessNetwork({
       transport(id) {
@@ -39,7 +40,7 @@ async function deploy(machines: readonly Hall[], options: ReplicaOptions = {}) {
     }),
     ...options,
   })
-  const all = await Promise.all(machines.map((machine, at) => run(THREE[at]!, machine)))
+  const all = await Promise.all(machines.map((machine, at) => run(FIVE[at]!, machine)))
   return { run, faults, all, a: all[0]!, b: all[1]!, c: all[2]! }
 }
 
@@ -89,6 +90,20 @@ describe('a helper that is edited on one member', () => {
     const pricing = (price: number) => withHelper(({ state }) => (state.sold++, price))
     const { c } = await deploy([1, 1, 2].map(pricing))
     expect(await c.commands.book()).toBe(1)
+  })
+
+  test('does not return a result that a repair in the same run of entries has replaced', async () => {
+    const returning = (count: number) => withHelper(({ state }) => (state.sold += count))
+    const { faults, all } = await deploy([1, 1, 1, 2, 2].map(returning))
+    const [slow, other] = all.slice(3).filter((replica) => replica.status().role !== 'leader')
+    const { id } = slow!.status()
+    faults.drops = ({ to }) => to === id
+    const call = slow!.commands.book()
+    await sleep(10)
+    const second = other!.commands.book()
+    await sleep(300)
+    faults.drops = () => false
+    expect([await call, await second]).toEqual([1, 2])
   })
 
   test('does not keep another result for an idempotency key', async () => {
@@ -208,6 +223,28 @@ describe('a call whose caller crashes before the log has its fingerprint', () =>
     expect(await Promise.all((await replay(majority)).map(sold))).toEqual([1, 1])
   })
 
+  test('survives a second restart of that majority while the witness is unreachable', async () => {
+    const { run, faults, all } = await deploy([selling(1), selling(1), selling(1)])
+    const witness = all[2]!.status().id
+    await all[0]!.commands.book()
+    const restart = async (abandoned?: AbortController) => {
+      faults.drops = () => true
+      for (const address of 'ab') run.crash(address)
+      abandoned?.abort()
+      await sleep(5_000)
+      faults.drops = ({ from, to }) => from === witness || to === witness
+      const startup = new AbortController()
+      const { signal } = startup
+      void Promise.allSettled(['a', 'b'].map((address) => run(address, selling(2), { signal })))
+      await sleep(3_000)
+      return startup
+    }
+    await restart(await restart())
+    faults.drops = () => false
+    await sleep(20_000)
+    expect(await sold(all[2]!)).toBe(1)
+  })
+
   test('is recorded by the leader, so that a later replay on all members warns', async () => {
     const { run, replay } = await crashCaller()
     await sleep(2_000)
@@ -234,6 +271,15 @@ describe('a cluster of one voter and one learner', () => {
       expect([await sold(await run('a', selling(2))), await sold(b)]).toEqual([1, 1])
     },
   )
+
+  test('keeps a call that only the learner has computed with an edited helper', async () => {
+    const { run, a, b } = await deployPair(selling(2))
+    await a.commands.book()
+    await sleep(5)
+    run.crash('a')
+    await sleep(500)
+    expect([await sold(await run('a', selling(1))), await sold(b)]).toEqual([1, 1])
+  })
 
   test('repairs an edited learner without a pause, because it may receive the vote', async () => {
     const { a, b } = await deployPair(selling(2))

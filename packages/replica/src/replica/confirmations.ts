@@ -74,7 +74,9 @@ export class Confirmations {
     const { divergence } = local
     if (batches.size === 0 || !local.isTrusted) return
     const { membership } = node.status()
-    const unanimousIndex = this.#findMatchedIndex(membership, (voters) => voters)
+    // After a sole voter's crash, a check prefers a learner, which may have computed other results.
+    const needsRecord = membership.voters.length === 1 && membership.peers.length > 1
+    const unanimousIndex = needsRecord ? 0 : this.#findMatchedIndex(membership, (voters) => voters)
     for (const [key, { index, suspectIndex }] of batches) {
       if (index <= unanimousIndex) this.#lacksVoter = false
       else if (index <= divergence.fingerprints.lineage.agreedIndex) this.#lacksVoter = true
