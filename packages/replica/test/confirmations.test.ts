@@ -227,6 +227,7 @@ describe('a call whose caller crashes before the log has its fingerprint', () =>
     const { run, faults, all } = await deploy([selling(1), selling(1), selling(1)])
     const witness = all[2]!.status().id
     await all[0]!.commands.book()
+    const startups: Promise<unknown>[] = []
     const restart = async (abandoned?: AbortController) => {
       faults.drops = () => true
       for (const address of 'ab') run.crash(address)
@@ -235,13 +236,14 @@ describe('a call whose caller crashes before the log has its fingerprint', () =>
       faults.drops = ({ from, to }) => from === witness || to === witness
       const startup = new AbortController()
       const { signal } = startup
-      void Promise.allSettled(['a', 'b'].map((address) => run(address, selling(2), { signal })))
+      startups.push(Promise.allSettled(['a', 'b'].map((id) => run(id, selling(2), { signal }))))
       await sleep(3_000)
       return startup
     }
     await restart(await restart())
     faults.drops = () => false
-    await sleep(20_000)
+    await Promise.all(startups)
+    await sleep(10_000)
     expect(await sold(all[2]!)).toBe(1)
   })
 
