@@ -1,5 +1,5 @@
 # Rendered by helm from the chart in this directory, whose files have the SHA-256
-# 2f4983bf948dc2613ac744f9bbe956da7a0cd9c188233103c05c8b61113055a0
+# 363ca3fdda6c22feb7078174acf557623c1d3264e67d9f9b32d87359ecfc3789
 ---
 # Source: coracle/templates/disruption-budget.yaml
 # Node drains may evict only one member at a time.

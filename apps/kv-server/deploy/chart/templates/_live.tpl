@@ -60,9 +60,9 @@ chart creates in the same step, so a dependency would get other rules at its nex
 {{- $policy := .Values.networkPolicy | default dict }}
 {{- if and $policy.clientsFrom $policy.metricsFrom }}true
 {{- else if kindIs "bool" $policy.allowExternal }}{{ if not $policy.allowExternal }}true{{ end }}
+{{- else if include "coracle.hasOtherPolicy" . }}true
 {{- else if contains "/charts/" .Template.BasePath }}
 {{- fail (printf "as a dependency, this chart cannot see the NetworkPolicies of its parent. Set %s.networkPolicy.allowExternal to false if a policy restricts the members, or to true to admit every client. To create no policy, set %[1]s.networkPolicy.enabled=false" .Chart.Name) }}
-{{- else }}{{ include "coracle.hasOtherPolicy" . }}
 {{- end }}
 {{- end }}
 
