@@ -39,7 +39,8 @@ const TRANSPORTS: Record<string, () => OpenTransport> = {
 }
 
 function endOf({ member, clusterId, listenPeers }: ServerConfig) {
-  return { id: member.nodeId, cluster: clusterId.toString(16), listen: listenPeers }
+  const listen = listenPeers.map(({ isSecure: _, ...place }) => place)
+  return { id: member.nodeId, cluster: clusterId.toString(16), listen }
 }
 
 const PAIRS = Object.keys(STORAGES).flatMap((storage) =>

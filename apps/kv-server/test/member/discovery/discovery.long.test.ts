@@ -228,7 +228,7 @@ describe('with a DNS server', () => {
         const transport = tcpTransport({
           id: config.member.nodeId,
           cluster: config.clusterId.toString(16),
-          listen: config.listenPeers,
+          listen: config.listenPeers.map(({ isSecure: _, ...place }) => place),
         })
         const storage = memoryStorage()
         const member = await startServer(config, { storage, transport, log })
