@@ -34,10 +34,14 @@ function openService(client: EtcdClient) {
     const next = (after: Date) => new Date(after.getTime() + 1)
     const options = { next, runs: 'at-most-once', missed: 'all', signal: stop.signal } as const
     let time = 0
-    await coordination(client, { prefix }).schedule(name, options, ({ tick }) => {
-      time = tick.getTime()
-      stop.abort()
-    })
+    await coordination(client, prefix === '' ? {} : { prefix }).schedule(
+      name,
+      options,
+      ({ tick }) => {
+        time = tick.getTime()
+        stop.abort()
+      },
+    )
     return time
   }
   const listRows = () =>
