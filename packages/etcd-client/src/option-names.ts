@@ -38,9 +38,6 @@ const SYNONYMS = new Map([
  * Throws a TypeError if `options` has a name that is not in `known`. The message begins with `subject`,
  * which names the call or the nested option, and suggests the nearest known name. An undefined option
  * counts as omitted. The caller checks that `options` is an object.
- *
- * @example
- * checkOptionNames('myStorage', { location: './data' }, ['location', 'fsync'])
  */
 export function checkOptionNames(
   subject: string,

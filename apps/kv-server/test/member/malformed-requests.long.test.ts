@@ -60,7 +60,7 @@ beforeAll(async () => {
   const transport = tcpTransport({
     id: config.member.nodeId,
     cluster: clusterId,
-    listen: config.listenPeers.map(({ isSecure: _, ...place }) => place),
+    listen: config.listenPeers.map(({ isSecure, ...place }) => ({ ...place, secure: isSecure })),
     onHttp: (socket) => http.accept(socket),
   })
   const log = createLog('fatal', new Writable({ write: (_chunk, _encoding, done) => done() }))

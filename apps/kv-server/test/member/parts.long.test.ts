@@ -39,7 +39,7 @@ const TRANSPORTS: Record<string, () => OpenTransport> = {
 }
 
 function endOf({ member, clusterId, listenPeers }: ServerConfig) {
-  const listen = listenPeers.map(({ isSecure: _, ...place }) => place)
+  const listen = listenPeers.map(({ isSecure, ...place }) => ({ ...place, secure: isSecure }))
   return { id: member.nodeId, cluster: clusterId.toString(16), listen }
 }
 

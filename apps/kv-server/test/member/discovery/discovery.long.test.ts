@@ -228,7 +228,10 @@ describe('with a DNS server', () => {
         const transport = tcpTransport({
           id: config.member.nodeId,
           cluster: config.clusterId.toString(16),
-          listen: config.listenPeers.map(({ isSecure: _, ...place }) => place),
+          listen: config.listenPeers.map(({ isSecure, ...place }) => ({
+            ...place,
+            secure: isSecure,
+          })),
         })
         const storage = memoryStorage()
         const member = await startServer(config, { storage, transport, log })

@@ -14,7 +14,7 @@ export const SOLE_MEMBER_ID: NodeId = 'default'
 
 /** `cluster` is an option of the key-value store, and of transports. */
 const NETWORK_OPTIONS = ['transport', 'id', 'membership', 'contacts', 'address', 'cluster'] as const
-type NetworkOption = (typeof NETWORK_OPTIONS)[number]
+type NetworkOption = Exclude<(typeof NETWORK_OPTIONS)[number], 'cluster'>
 
 /** The options of a sole member, which has no network. Its id is `default`. */
 export type WithoutNetwork<Options> = Omit<Options, NetworkOption> & {
