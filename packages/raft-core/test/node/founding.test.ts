@@ -328,7 +328,7 @@ describe('a sole initial member that starts empty after its cluster has grown', 
       expect(stopped.value()).toMatchObject({ reason: 'lost-log' })
     })
 
-    test('leads after one second and an election timeout, and at once after a restart', async () => {
+    test('leads after one second and an election timeout, and immediately after a restart', async () => {
       await using world = new World()
       world.transportTraits = NETWORK
       await world.start('a', alone)
@@ -343,7 +343,7 @@ describe('a sole initial member that starts empty after its cluster has grown', 
       expect(leaders(world, 'a')).toEqual(['a'])
     })
 
-    test('leads at once if it has no address', async () => {
+    test('leads immediately if it has no address', async () => {
       await using world = new World()
       world.transportTraits = NETWORK
       await world.start('a', withoutAddress)
