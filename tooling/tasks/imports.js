@@ -20,6 +20,7 @@ const LAYERS = {
  * directories listed before it.
  */
 const ORDERS = {
+  'packages/raft-core/src/protocol': ['state', 'identity', 'load', 'rules', 'leadership', '.'],
   'packages/kv-state-machine/src': [
     'bytes',
     'tasks',
@@ -55,7 +56,7 @@ const PROTOCOL_STATE = {
     path: '^packages/raft-core/src/',
     pathNot: String.raw`^packages/raft-core/src/(protocol/|internal\.ts$)`,
   },
-  to: { path: String.raw`^packages/raft-core/src/(internal|protocol/(inspect|state))\.ts$` },
+  to: { path: String.raw`^packages/raft-core/src/(internal|protocol/(inspect|state/state))\.ts$` },
 }
 
 /**

@@ -1,6 +1,6 @@
 /*
  * Verifies that a follower read is linearizable when the leader replies without a heartbeat round.
- * Models protocol/read-index.ts and node/reads.ts in raft-core. Each `#ifndef` encloses one rule, and
+ * Models protocol/rules/read-index.ts and node/reads.ts in raft-core. Each `#ifndef` encloses one rule, and
  * check.sh verifies that disabling it allows a stale read.
  *
  * Log replication is assumed to be correct: a new leader has every entry that a quorum has stored.

@@ -1,5 +1,5 @@
 /*
- * Verifies that a member that has lost its data never votes. Models protocol/founding.ts in raft-core.
+ * Verifies that a member that has lost its data never votes. Models protocol/identity/founding.ts in raft-core.
  * Each `#if` encloses one rule, and check.sh verifies that disabling it violates one of these properties.
  * WITHOUT_ANY_RULE disables all of them, as in release 1.0.
  *
