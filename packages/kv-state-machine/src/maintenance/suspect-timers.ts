@@ -19,6 +19,8 @@ interface Parts {
 export const OVERDUE_MS = 5_000
 /** A clock skew is forgotten if no grant has shown it for this long. */
 const SKEW_LIFETIME_MS = 3_600_000
+/** Held calls poll `seemExpired`. This rate limits its scans to a few percent of a core. */
+const SCANNED_LEASES_PER_MS = 50
 
 export class SuspectTimers {
   readonly ids: Set<bigint> = new Set()
@@ -33,6 +35,8 @@ export class SuspectTimers {
   #hasCaughtUp = false
   /** How far this member's wall clock is ahead of the slowest writer's. Such grants only seem old. */
   #skew = { ms: 0, untilMs: -Infinity }
+  /** Until when `seemExpired` stays true without another scan. */
+  #seemExpiredUntilMs = -Infinity
 
   constructor(parts: Parts, deadlines: LeaseDeadlines) {
     const { node, environment, stateMachine } = parts
@@ -46,6 +50,7 @@ export class SuspectTimers {
   /** Call for a lease that was just granted or restored. Returns whether its timer is suspect. */
   examine({ id }: Lease): boolean {
     const { node, environment } = this.#parts
+    if (isUndated(id)) this.#seemExpiredUntilMs = -Infinity
     if (expiryOf(id) === undefined) return false
     // The end of the log is applied only after the start, once it is known to be committed.
     if (!this.#hasCaughtUp) this.areInherited ||= node.status().appliedIndex < this.#start.lastIndex
@@ -90,6 +95,15 @@ export class SuspectTimers {
 
   /** Whether a suspect lease is overdue by its ID and this member's wall clock, and a response can be expected. */
   seemExpired(): boolean {
+    const { environment, stateMachine } = this.#parts
+    const nowMs = environment.now()
+    if (nowMs < this.#seemExpiredUntilMs) return true
+    if (!this.#scanForExpired()) return false
+    this.#seemExpiredUntilMs = nowMs + stateMachine.currentLeases.size / SCANNED_LEASES_PER_MS
+    return true
+  }
+
+  #scanForExpired(): boolean {
     const limit = this.#timeOfDay() - this.#skewMs() - OVERDUE_MS
     let firstOverdue = Infinity
     let lastUndated = -Infinity
