@@ -183,11 +183,10 @@ describe('user and role management', () => {
 })
 
 describe('tokens', () => {
-  test('observers are notified when tokens are issued or revoked', () => {
+  test('a login returns a token, and observers are notified when tokens are revoked', () => {
     const machine = storeWithAuth()
     const received: unknown[] = []
     const stop = machine.followAuth({
-      authenticated: (...args) => void received.push(args),
       credentialsChanged: (user) => void received.push(user),
       reset: () => void received.push('reset'),
     })
@@ -196,10 +195,10 @@ describe('tokens', () => {
     expect(result).toEqual({ type: 'auth', token: 'abc.7', revision: 1 })
     manageAll(machine, { type: 'user-change-password', user: 'ann', passwordHash: 'x' })
     manageAll(machine, { type: 'user-delete', user: 'ann' }, { type: 'disable' })
-    expect(received).toEqual([['ann', 'abc.7', 7], 'ann', 'ann', 'reset'])
+    expect(received).toEqual(['ann', 'ann', 'reset'])
     stop()
     manageAll(machine, { type: 'enable' }, { type: 'disable' })
-    expect(received).toHaveLength(4)
+    expect(received).toHaveLength(3)
   })
 
   test('login fails if the password changes while it is being verified', () => {
@@ -224,7 +223,6 @@ describe('tokens', () => {
     const machine = storeWithAuth()
     let resets = 0
     machine.followAuth({
-      authenticated() {},
       credentialsChanged() {},
       reset: () => void (resets += 1),
     })

@@ -89,7 +89,7 @@ describe('replicated tokens', () => {
 
   test('observers are notified of new tokens, but not of renewed or rejected ones', () => {
     const received: unknown[] = []
-    const observer = { authenticated() {}, credentialsChanged() {}, reset() {} }
+    const observer = { credentialsChanged() {}, reset() {} }
     machine.followAuth(observer)
     machine.followAuth({ ...observer, tokensAdded: (...args) => void received.push(args) })
     keep([tokenOf('root')], { revision: machine.auth.revision - 1 })

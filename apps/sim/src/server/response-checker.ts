@@ -70,7 +70,7 @@ export class ResponseChecker {
     observe()
     this.#appliedAtStart.set(port, { ...applied })
     // A member calls `reset` after it has installed a snapshot.
-    stateMachine.followAuth({ reset: observe, authenticated() {}, credentialsChanged() {} })
+    stateMachine.followAuth({ reset: observe, credentialsChanged() {} })
     stateMachine.followWork((work) => (succeeded) => {
       observe()
       if (!succeeded || work.type !== 'put' || Buffer.compare(work.request.key, SECRET) !== 0)
