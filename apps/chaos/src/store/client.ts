@@ -53,19 +53,14 @@ export class StoreClient implements KvClient {
     return this.call('get', [key]).catch((error: unknown) => throwWith('not-applied', error))
   }
 
-  async put(
+  put(
     ...[key, value, { previous = false, lease } = {}]: Parameters<KvClient['put']>
   ): ReturnType<KvClient['put']> {
-    const outcome = await this.call('put', [key, value, lease, previous])
-    if (!previous || outcome.previous) return outcome
-    return { ...outcome, previous: await this.#valueBefore(key, outcome.revision) }
+    return this.call('put', [key, value, lease, previous])
   }
 
-  async delete(key: string): ReturnType<KvClient['delete']> {
-    const outcome = await this.call('delete', [key])
-    if (outcome.deleted === 0 || outcome.previous) return outcome
-    const previous = await this.#valueBefore(key, outcome.revision)
-    return { previous: previous === null ? [] : [previous] }
+  delete(key: string): ReturnType<KvClient['delete']> {
+    return this.call('delete', [key])
   }
 
   txn(txn: KvTxn): Promise<KvTxnOutcome> {
@@ -85,13 +80,6 @@ export class StoreClient implements KvClient {
       } catch (error) {
         await backOff(error)
       }
-  }
-
-  /** Reads the previous value from the history, because the service of 2.0 does not request it. */
-  #valueBefore(key: string, revision: number): Promise<KvPair | null> {
-    return this.call('get', [key, revision - 1]).catch((error: unknown) =>
-      throwWith('unknown', error),
-    )
   }
 
   async *#lines(name: string, args: unknown, signal: AbortSignal): AsyncGenerator<string> {

@@ -26,7 +26,8 @@ export function announcer(
   const port = network.attach({ id, address: id, timeoutMs: 5_000, reply })
   return (process = id): Promise<string> => {
     const from = { id, address, process, phase: 'checking', isPreferred: false }
-    const request = { type: 'announce', cluster: 'coracle', from, peer: { id, address } }
+    const type = process === id ? 'probe' : 'announce'
+    const request = { type, cluster: 'coracle', from, peer: { id, address } }
     return port.request(to, JSON.stringify(request))
   }
 }

@@ -13644,7 +13644,6 @@ export const coracle = ($root.coracle = (() => {
 
     LimitsResponse.prototype.max_txn_ops = 0
     LimitsResponse.prototype.max_request_bytes = 0
-    LimitsResponse.prototype.token_digests = false
 
     LimitsResponse.encode = function (message, writer, _depth) {
       if (!writer) writer = $Writer.create()
@@ -13662,12 +13661,6 @@ export const coracle = ($root.coracle = (() => {
         message.max_request_bytes !== 0
       )
         writer.uint32(16).uint32(message.max_request_bytes)
-      if (
-        message.token_digests != null &&
-        $Object.hasOwnProperty.call(message, 'token_digests') &&
-        message.token_digests !== false
-      )
-        writer.uint32(24).bool(message.token_digests)
       if (message.$unknowns != null && $Object.hasOwnProperty.call(message, '$unknowns'))
         for (let i = 0; i < message.$unknowns.length; ++i) writer.raw(message.$unknowns[i])
       return writer
@@ -13705,12 +13698,6 @@ export const coracle = ($root.coracle = (() => {
             if (wireType !== 0) break
             if ((value = reader.uint32())) message.max_request_bytes = value
             else delete message.max_request_bytes
-            continue
-          }
-          case 3: {
-            if (wireType !== 0) break
-            if ((value = reader.bool())) message.token_digests = value
-            else delete message.token_digests
             continue
           }
         }

@@ -814,8 +814,6 @@ export interface LimitsRequest {}
 export interface LimitsResponse {
   readonly max_txn_ops: number
   readonly max_request_bytes: number
-  /** Always true. Without it, a member of 2.0 writes login tokens to the log. */
-  readonly token_digests: boolean
 }
 
 export interface PrefixRequest {

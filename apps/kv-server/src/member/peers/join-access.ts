@@ -5,8 +5,6 @@ import type { KvStateMachine } from '@coracle/kv-state-machine'
 import { ROOT } from '@coracle/kv-state-machine/internal'
 import type { RaftNode } from '@coracle/raft-core'
 import type { AccessDecision } from './access.ts'
-import { splitPeerUrls } from './addresses.ts'
-import type { PeerClient } from './peer-client.ts'
 import {
   FORWARD_PATH,
   FORWARDS_HEADER,
@@ -16,18 +14,14 @@ import {
 } from './protocol.ts'
 
 export interface JoinAccessContext {
-  /** The cluster ID in hexadecimal. */
-  readonly clusterId: string
   readonly node: Pick<RaftNode, 'status'>
   readonly stateMachine: KvStateMachine
-  readonly peerClient?: PeerClient | undefined
 }
 
 const JOIN_PATHS = [
   'etcdserverpb.Cluster/MemberRemove',
   'coracle.Cluster/MemberAddWithPromotion',
 ].map((method) => `${FORWARD_PATH}/${method}`)
-const VIEW_TIMEOUT = { timeoutMs: 1_000 }
 
 /**
  * Returns the error for a forwarded request, or null to serve it. A joining server sends credentials,
@@ -47,22 +41,5 @@ export async function findJoinRejection(
     const requiresAuth = parseCredentials(headers.authorization)?.user === ROOT
     return requiresAuth && !context.stateMachine.auth.enabled ? JOIN_OPEN : null
   }
-  if (decision === false) return { code: notLeader.code, message: notLeader.message }
-  // A join without credentials looks like a request that 2.0 forwards.
-  if (!hasCredentials && (await hasOlderMember(context))) return null
   return decision === 'denied' ? JOIN_DENIED : { code: notLeader.code, message: notLeader.message }
-}
-
-async function hasOlderMember({
-  node,
-  clusterId,
-  peerClient,
-}: JoinAccessContext): Promise<boolean> {
-  const views = node.status().membership.peers.map(async ({ address }) =>
-    // A member that does not respond has not sent the request.
-    peerClient?.fetchView(splitPeerUrls(address), VIEW_TIMEOUT).catch(() => null),
-  )
-  return (await Promise.all(views)).some(
-    (view) => view?.clusterId === clusterId && view.marksForwards !== true,
-  )
 }
