@@ -146,7 +146,7 @@ describe('a compaction', () => {
     applyDelete(machine, 'old')
     fill(machine, 'deleted', KEYS)
     applyDelete(machine, 'deleted/', 'deleted0')
-    const hasOld = () => machine.cooperative(loop).hasPrefix!('old')
+    const hasOld = () => machine.cooperative(loop).hasPrefix('old')
     expect(hasOld()).toBe(true)
     const visits = vi.spyOn(Page.prototype, 'ref')
     applyCompact(machine, 4)
@@ -184,7 +184,7 @@ describe('a compaction', () => {
         if (revision <= Math.max(machine.compactRevision, 0)) continue
         expected.set(revision, { ...machine.hashKv(revision), revision: expect.any(Number) })
         applyCompact(machine, revision)
-        if (waits) await cooperative.finishCompaction!()
+        if (waits) await cooperative.finishCompaction()
       }
       for (const [revision, hash] of expected)
         expect(await cooperative.hashKvBefore(revision)).toEqual(hash)

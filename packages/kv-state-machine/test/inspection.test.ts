@@ -6,7 +6,7 @@ import { applyCompact, applyDelete, applyPut, bytes, text } from './requests.ts'
 
 const WANTED = { cancelled: false }
 const VALUE = 'v'.repeat(1_000)
-const inspect = (machine: KvStateMachine) => machine.cooperative(systemEnvironment()).inspect!()
+const inspect = (machine: KvStateMachine) => machine.cooperative(systemEnvironment()).inspect()
 
 /**
  * Returns the usage under a prefix, with each entry formatted as

@@ -205,8 +205,8 @@ test('a member whose state machine hangs loses its leases and its leadership', a
   const { kv, leader } = await startCluster({}, () => {
     const machine = kvStateMachine()
     const cooperative = machine.cooperative.bind(machine)
-    machine.cooperative = (environment) => {
-      const inner = cooperative(environment)
+    machine.cooperative = (...args) => {
+      const inner = cooperative(...args)
       const apply: typeof inner.apply = (commands) =>
         hung.has(machine) ? blocked.then(() => inner.apply(commands)) : inner.apply(commands)
       return { ...inner, apply }

@@ -7,7 +7,7 @@ import { applyCompact, applyDelete, applyPut } from './requests.ts'
 
 function lookUp(machine: KvStateMachine, revision = machine.revision) {
   const store = machine.cooperative({ now: () => 0, schedule: queueMicrotask })
-  return store.lookUpText!({ keys: ['k'], revision }) as (DecodedPair | undefined)[] | null
+  return store.lookUpText({ keys: ['k'], revision }) as (DecodedPair | undefined)[] | null
 }
 
 test('cached reads return correct results after writes, deletes and compaction', () => {
@@ -57,7 +57,7 @@ test.each(['fulfilled', 'rejected'])(
     await machine.persist(metaAt(1), { signal })
     applyPut(machine, 'recent', 'in memory')
     const store = machine.cooperative(loop)
-    const get = (key: string) => store.lookUpText!({ keys: [key], revision: machine.revision })
+    const get = (key: string) => store.lookUpText({ keys: [key], revision: machine.revision })
     await get('k0')
     const { delay } = files
     if (status === 'rejected') files.delay = () => Promise.reject(new Error('EIO'))

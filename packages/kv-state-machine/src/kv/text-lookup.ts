@@ -14,9 +14,22 @@ import { readPair } from '../engine/log/record.ts'
 import { findEnd, type Readable, scanned } from '../engine/mvcc/reading.ts'
 import { isLive, NO_REF, type Ref } from '../engine/ref.ts'
 import type { IoTask } from '../tasks/task.ts'
-import { type Lookup, MAX_LOOKUP_BYTES } from './lookup.ts'
 import { checkRevision } from './range.ts'
 import { ReadCache } from './read-cache.ts'
+
+/**
+ * A request to read either a list of keys or the first `limit` keys of a range, at a given
+ * revision. Keys are Unicode strings.
+ */
+export type Lookup = { readonly revision: number } & (
+  | { readonly keys: readonly string[] }
+  | {
+      readonly from: string
+      readonly to: string
+      readonly limit: number
+      readonly descends: boolean
+    }
+)
 
 /** A key-value pair decoded as UTF-8. The object is cached and must not be modified. */
 export interface DecodedPair {
@@ -33,6 +46,11 @@ interface Versions {
   readonly refs: readonly Ref[]
 }
 
+/**
+ * The maximum result size in bytes. The caller decodes the result synchronously, so a larger result
+ * would block the event loop.
+ */
+const MAX_LOOKUP_BYTES = 2 << 20
 const CACHE_BYTES = 16 << 20
 /** Approximate heap size of a cache entry, excluding its characters. */
 const ENTRY_BYTES = 200

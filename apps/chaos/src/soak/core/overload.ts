@@ -19,8 +19,8 @@ export function setCommandMs(ms: number): void {
 
 export function withDelay<Machine extends KvStateMachine>(machine: Machine): Machine {
   const cooperative = machine.cooperative.bind(machine)
-  machine.cooperative = (loop) => {
-    const inner = cooperative(loop)
+  machine.cooperative = (...args) => {
+    const inner = cooperative(...args)
     const apply = inner.apply.bind(inner)
     inner.apply = (commands) =>
       commandMs === 0

@@ -10,7 +10,6 @@ const MAX_RESULTS = 1_000
 export function keyMethods(context: ServiceContext): Record<string, Method> {
   const { stateMachine, environment } = context.options
   const { inspect } = stateMachine.cooperative(environment)
-  if (inspect === undefined) return {}
   const options = { onLearner: () => true }
   return {
     Usage: unary(async (request: wire.PrefixRequest, call): Promise<wire.UsageResponse> => {

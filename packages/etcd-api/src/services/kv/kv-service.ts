@@ -187,7 +187,7 @@ function compact(
     const command = encodeCommand({ type: 'compact', request: { revision } })
     return context.propose(command, call).then(async (applied) => {
       const result = outcome(applied, 'compact')
-      if (request.physical) await store.finishCompaction?.()
+      if (request.physical) await store.finishCompaction()
       return { header: context.header(result.revision) }
     })
   }

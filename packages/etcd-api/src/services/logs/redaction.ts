@@ -28,8 +28,7 @@ export class Redaction {
 
   constructor(options: ResolvedOptions) {
     this.#options = options
-    this.#hasPrefix =
-      options.stateMachine.cooperative(options.environment).hasPrefix ?? (() => false)
+    this.#hasPrefix = options.stateMachine.cooperative(options.environment).hasPrefix
     this.#secret = options.logRedactionSecret
   }
 
