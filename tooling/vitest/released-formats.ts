@@ -13,8 +13,9 @@ const EXTENSION = '.json.gz'
 /** Samples and outputs consist of JSON values, bytes and bigints. */
 export interface Format<Sample, Output> {
   /** Use a different value for each field. A fixture keeps its own sample, so this one may change. */
-  readonly sample: Sample
-  write(this: void, sample: Sample): Output | Promise<Output>
+  readonly sample?: Sample
+  /** Omit it, and the sample, if the format is no longer written. Its fixtures are then only read. */
+  write?(this: void, sample: Sample): Output | Promise<Output>
   /** Returns the sample from which the output was written. */
   read?(this: void, output: Output): unknown
   /**
@@ -49,7 +50,7 @@ export function testReleasedFormats(testUrl: string, formats: Formats): void {
     )
   const outputOf = cachingWriter()
   for (const [name, { sample, write, read }] of Object.entries(formats)) {
-    if (read === undefined) continue
+    if (write === undefined || read === undefined) continue
     test(`this version reads its own ${name}`, async () => {
       expect(toPlain(await read(await outputOf(write, sample)))).toEqual(toPlain(sample))
     })
@@ -65,6 +66,7 @@ export function testReleasedFormats(testUrl: string, formats: Formats): void {
         test(`this version reads the ${name}`, async () => {
           expect(toPlain(await read(output))).toEqual(toPlain(sample))
         })
+      if (write === undefined) continue
       if (pinned !== null && release.localeCompare(changedAfter, 'en', { numeric: true }) > 0)
         test(`this version writes the same ${name}`, async () => {
           const current = toPlain(await pinned(await outputOf(write, sample)))
@@ -76,8 +78,9 @@ export function testReleasedFormats(testUrl: string, formats: Formats): void {
 
 function record(directory: URL, version: string, formats: Formats): void {
   const fixture: Fixture = {}
-  test.each(Object.entries(formats))('records the %s', async (name, { sample, write }) => {
-    fixture[name] = { sample, output: await write(sample) }
+  const written = Object.entries(formats).filter(([, { write }]) => write !== undefined)
+  test.each(written)('records the %s', async (name, { sample, write }) => {
+    fixture[name] = { sample, output: await write?.(sample) }
     expect(fixture[name].output).toBeDefined()
     mkdirSync(directory, { recursive: true })
     writeFileSync(new URL(version + EXTENSION, directory), gzipSync(stringify(fixture)))

@@ -5,16 +5,13 @@ import type { GarbageCollector } from './garbage-collector.ts'
 import { chunkKey, chunkKeys } from './keys.ts'
 import type { SnapshotOutput } from './snapshot-files.ts'
 
-/** Chunk size: large enough to amortize each fsync, but small enough not to stall appends. */
-const CHUNK_BYTES = 256 << 10
-
 interface Dependencies {
   readonly database: Keyspace
   readonly collector: GarbageCollector
   readonly generation: number
 }
 
-/** Writes nothing until it has more than one chunk, or is finished. */
+/** Buffers a small snapshot, and writes it as one chunk when it is finished. */
 export class ChunkWriter implements SnapshotOutput {
   chunkCount = 0
   readonly #parts: Dependencies
@@ -24,22 +21,21 @@ export class ChunkWriter implements SnapshotOutput {
     this.#parts = parts
   }
 
-  /** The data that has not been written yet. */
   get buffered(): Uint8Array {
     return this.#buffer.since(0)
   }
 
   async add(data: Uint8Array): Promise<void> {
-    for (let at = 0; at < data.byteLength;) {
-      if (this.#buffer.length === CHUNK_BYTES) await this.#write()
-      const part = data.subarray(at, at + CHUNK_BYTES - this.#buffer.length)
-      this.#buffer.raw(part)
-      at += part.byteLength
-    }
+    this.#buffer.raw(data)
   }
 
   async finish(): Promise<null> {
-    if (this.#buffer.length > 0) await this.#write()
+    const { database, generation } = this.#parts
+    const data = this.buffered
+    if (data.byteLength === 0) return null
+    this.chunkCount = 1
+    const key = chunkKey(generation, 0)
+    await database.write((batch) => batch.put(key, (writer) => writer.raw(data), data.byteLength))
     return null
   }
 
@@ -47,20 +43,9 @@ export class ChunkWriter implements SnapshotOutput {
     const { collector, generation } = this.#parts
     if (this.chunkCount > 0) collector.add(chunkKeys(generation, generation + 1))
   }
-
-  /**
-   * Writes and syncs one chunk. A single fsync at the end would miss earlier chunks if LevelDB
-   * rotated its log file.
-   */
-  async #write(): Promise<void> {
-    const { database, generation } = this.#parts
-    const key = chunkKey(generation, this.chunkCount++)
-    const chunk = this.buffered
-    await database.write((batch) => batch.put(key, (writer) => writer.raw(chunk), chunk.byteLength))
-    this.#buffer.reset()
-  }
 }
 
+/** Releases before 2.1 also stored large snapshots here, in several chunks. */
 export async function* readChunks(
   database: Keyspace,
   stored: { readonly generation: number; readonly chunkCount: number; readonly bytes: number },

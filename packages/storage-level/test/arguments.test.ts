@@ -84,7 +84,7 @@ test('a shared storage rejects invalid arguments before it opens the directory',
 })
 
 test('rejects only unknown options', () => {
-  const known = { location, fsync: true, createIfMissing: true, snapshotFiles: true }
+  const known = { location, fsync: true, createIfMissing: true }
   const shared = sharedLevelStorage(known)
   shared.group('a', { createIfMissing: true })
   expect(() => sharedLevelStorage({ ...known, cacheSize: 1 } as never)).toThrow('option cacheSize')

@@ -50,7 +50,11 @@ test('a background compaction starts only after a check of the space for the rec
   disk.engine.recentTables = () => ({ bytes: 3 * MIB, isBacklog: false })
   const space = new CompactionSpace('memory', disk.fileSystem, 'LevelDB')
   const checkStep = vi.spyOn(space, 'checkStep').mockRejectedValue(new Error('input/output error'))
-  const database = new Database('memory', disk.engine, { sync: false, space })
+  const database = new Database('memory', disk.engine, {
+    sync: false,
+    files: disk.openFiles(),
+    space,
+  })
   await new Promise<void>((resolve) => database.reclaim(entryKeys(0, 10), resolve))
   expect(checkStep).toHaveBeenCalledExactlyOnceWith(3 * MIB)
   expect(disk.compactions).toEqual([])

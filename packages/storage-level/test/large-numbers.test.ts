@@ -6,6 +6,7 @@ import { expect, onTestFinished, test } from 'vitest'
 import { Database } from '../src/database.ts'
 import { BOUNDS_KEYS, boundsKey, chunkKey, HARD_STATE_KEY, numberIn } from '../src/keys.ts'
 import { WriteSequence } from '../src/write-sequence.ts'
+import { MemoryDisk } from './memory-disk.ts'
 
 test('integers in keys have 64 bits, and are big-endian', () => {
   const key = Buffer.from(chunkKey(0x1f_fe_fd_fc_fb_fa_f9, 0x01_02_03_04_05))
@@ -22,7 +23,10 @@ test.each([2 ** 31, 2 ** 32, 2 ** 53 - 10])(
     })
     onTestFinished(() => engine.close().then(() => rm(location, { recursive: true })))
     await engine.open()
-    const database = new Database(location, engine, { sync: false })
+    const database = new Database(location, engine, {
+      sync: false,
+      files: new MemoryDisk().openFiles(),
+    })
     await database.write((batch) =>
       WriteSequence.create({ ...batch, put: (_, fill) => batch.put(boundsKey(limit - 2), fill) }),
     )

@@ -176,19 +176,19 @@ export class MemoryDisk {
     return this.calls.slice(before)
   }
 
-  async openDatabase({
+  openFiles({
     fsync = true,
     maxInlineBytes = this.fileSystem.maxInlineBytes,
-    writeBufferBytes,
-  }: OpenOptions = {}): Promise<Database> {
+  }: OpenOptions = {}): SnapshotFiles {
+    const fileSystem = { ...this.fileSystem, maxInlineBytes }
+    return SnapshotFiles.of({ location: 'memory', fileSystem, fsync }, this.fileNames)
+  }
+
+  async openDatabase(options: OpenOptions = {}): Promise<Database> {
     const { engine } = this
+    const { fsync = true, writeBufferBytes } = options
     await engine.open()
-    const options = {
-      location: 'memory',
-      fileSystem: { ...this.fileSystem, maxInlineBytes },
-      fsync,
-    }
-    const files = SnapshotFiles.of(options, this.fileNames)
+    const files = this.openFiles(options)
     const database = new Database('memory', engine, { sync: fsync, files, writeBufferBytes })
     if (this.table.rows(BOUNDS_KEYS).length === 0)
       await database.write((batch) => WriteSequence.create(batch))

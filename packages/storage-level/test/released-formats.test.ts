@@ -1,5 +1,4 @@
 import { kvStateMachine, startKvStore } from '@coracle/kv-state-machine'
-import type { Storage } from '@coracle/raft-core'
 import { startGroupHost } from '@coracle/raft-core/groups'
 import {
   type Files,
@@ -12,14 +11,9 @@ import {
 import { format, testReleasedFormats } from '@coracle/tooling-vitest/released-formats'
 import { tcpTransport } from '@coracle/transport-tcp'
 import { ClassicLevel } from 'classic-level'
-import { openDirectory } from '../src/directory.ts'
-import { WRITE_BUFFER_BYTES } from '../src/engine.ts'
-import { fileSystemAt } from '../src/file-system.ts'
 import { levelStorage, sharedLevelStorage, type SharedLevelStorage } from '../src/index.ts'
-import { LevelStorage } from '../src/level-storage.ts'
-import { createEngine } from '../src/options.ts'
 
-/** A snapshot of this size has two chunks, and gets its own file by default. */
+/** A snapshot of this size gets its own file. */
 const LARGE_BYTES = 300_000
 
 /** Release 0.10 added the checksum of a snapshot file to its record. */
@@ -44,25 +38,15 @@ function recordsAndSnapshots(files: Files) {
 
 const openNode = (location: string) => levelStorage({ location, fsync: false })
 
-/** Writes as a release up to 2.0 did with `snapshotFiles: false`. */
-const openWithoutFiles = (location: string) =>
-  new LevelStorage(() =>
-    openDirectory(location, {
-      fsync: false,
-      createIfMissing: true,
-      createEngine: (path) => createEngine(path, null, WRITE_BUFFER_BYTES),
-      fileSystem: { ...fileSystemAt(location), maxInlineBytes: Infinity },
-    }),
-  )
+const readNode = (files: Files) =>
+  withFiles(files, (location) => readStorageSample(openNode(location)))
 
-function nodeDirectory(open: (location: string) => Storage) {
-  return format({
-    sample: storageSample(LARGE_BYTES),
-    write: (sample) => filesWrittenBy((location) => writeStorageSample(open(location), sample)),
-    read: (files) => withFiles(files, (location) => readStorageSample(openNode(location))),
-    pinned: recordsAndSnapshots,
-  })
-}
+const nodeDirectory = format({
+  sample: storageSample(LARGE_BYTES),
+  write: (sample) => filesWrittenBy((location) => writeStorageSample(openNode(location), sample)),
+  read: readNode,
+  pinned: recordsAndSnapshots,
+})
 
 const sharedDirectory = format({
   sample: {
@@ -134,8 +118,9 @@ const hostDirectory = format({
 })
 
 testReleasedFormats(import.meta.url, {
-  'directory with a snapshot file': { ...nodeDirectory(openNode), ...WITH_CHECKSUM },
-  'directory with snapshot chunks': nodeDirectory(openWithoutFiles),
+  'directory with a snapshot file': { ...nodeDirectory, ...WITH_CHECKSUM },
+  // Releases before 2.1 could store a large snapshot in the database.
+  'directory with snapshot chunks': format({ read: readNode }),
   'shared directory': { ...sharedDirectory, ...WITH_CHECKSUM },
   'host directory': hostDirectory,
 })

@@ -10,6 +10,7 @@ import type { Engine } from '../src/engine.ts'
 import { levelStorage, type SharedLevelStorage, sharedLevelStorage } from '../src/index.ts'
 import { sharedStorageOn } from '../src/internal.ts'
 import { dataKeys, groupKey } from '../src/keys.ts'
+import { MemoryDisk } from './memory-disk.ts'
 
 /** The size from which a deletion forces a compaction. */
 const LARGE_BYTES = 4 << 20
@@ -59,7 +60,7 @@ async function openIntercepted(intercept: (write: () => Promise<void>) => Promis
     const commit = batch.write.bind(batch)
     return Object.assign(batch, { write: () => intercept(() => commit({ sync: false })) })
   }
-  return sharedStorageOn(engine)
+  return sharedStorageOn(engine, new MemoryDisk().fileSystem)
 }
 
 test('groups with similar names keep their own data across a restart', async () => {
@@ -123,7 +124,7 @@ test('concurrent deletions run one compaction at a time', async () => {
     await compactRange(start, end)
     compactions.running -= 1
   }
-  await using disk = sharedStorageOn(engine)
+  await using disk = sharedStorageOn(engine, new MemoryDisk().fileSystem)
   const names = ['a', 'b', 'c']
   for (const name of names) await write(disk, name, randomBytes(LARGE_BYTES))
   await Promise.all(names.map((name) => disk.delete(name)))
@@ -134,7 +135,7 @@ test('deleting a small group removes its records without a forced compaction', a
   const engine = openEngine()
   await engine.open()
   const compactRange = vi.spyOn(engine, 'compactRange')
-  await using disk = sharedStorageOn(engine)
+  await using disk = sharedStorageOn(engine, new MemoryDisk().fileSystem)
   await write(disk, 'small', randomBytes(LARGE_BYTES / 2))
   await write(disk, 'neighbor', randomBytes(LARGE_BYTES))
   await disk.delete('small')
@@ -243,7 +244,7 @@ test('each kind of directory rejects the other', async () => {
 test('a read error during a purge does not leave data to a later group of that name', async () => {
   const engine = openEngine()
   await engine.open()
-  await using disk = sharedStorageOn(engine)
+  await using disk = sharedStorageOn(engine, new MemoryDisk().fileSystem)
   await write(disk, 'room')
   const keys = engine.keys.bind(engine)
   const failure = new Error('too many open files')

@@ -211,13 +211,6 @@ test('a process that finds the directory locked deletes no file', async () => {
   await expectSnapshot(storage, LARGE)
 })
 
-test('snapshotFiles: false is accepted without a warning, and has no effect', async () => {
-  const onWarning = vi.fn()
-  await store(levelStorage({ location, snapshotFiles: false, onWarning }), LARGE)
-  expect(await snapshotFiles()).toEqual(['snapshot-1.data'])
-  expect(onWarning).not.toHaveBeenCalled()
-})
-
 describe('a shared directory', () => {
   const FILES = ['snapshot-0-1.data', 'snapshot-1-1.data'] as const
   beforeEach(async () => {

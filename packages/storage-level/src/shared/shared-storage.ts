@@ -103,15 +103,11 @@ export function sharedStorage(openDatabase: () => Promise<Keyspace>): SharedLeve
   }
 }
 
-/**
- * Runs the shared storage on an engine without a directory, for simulations. Without `fileSystem`,
- * all snapshots are in the database.
- */
-export function sharedStorageOn(engine: Engine, fileSystem?: FileSystem): SharedLevelStorage {
+/** Runs the shared storage on an engine without a directory, for simulations. */
+export function sharedStorageOn(engine: Engine, fileSystem: FileSystem): SharedLevelStorage {
   return sharedStorage(async () => {
     const location = 'memory'
-    const files =
-      fileSystem && SnapshotFiles.of({ location, fileSystem, fsync: true }, await fileSystem.list())
+    const files = SnapshotFiles.of({ location, fileSystem, fsync: true }, await fileSystem.list())
     const database = new Database(location, engine, { sync: true, files })
     const isNew = (await database.keys(BOUNDS_KEYS, { limit: 1 })).length === 0
     if (isNew) await database.write((batch) => WriteSequence.create(batch))
