@@ -1,6 +1,16 @@
 /** Lists published packages. Paths are relative to the workspace `root`. */
 import { readPackage, workspacePackages } from '@coracle/tooling-vitest/workspace'
 
+/** The directory names of the core packages. */
+export const CORE_PACKAGES = [
+  'raft-core',
+  'storage-memory',
+  'storage-level',
+  'transport-tcp',
+  'transport-grpc',
+  'kv-state-machine',
+]
+
 /** Whether the entry point at `path` is only for other Coracle packages. */
 export function isInternalEntry(path) {
   return path.startsWith('./internal')

@@ -14,6 +14,7 @@ import {
   runNode,
   temporaryDirectory,
 } from './analysis/tools.js'
+import { CORE_PACKAGES } from './libraries.js'
 
 const USAGE = `Lists the branches and functions of the core packages that no simulation reaches.
 
@@ -23,14 +24,7 @@ const USAGE = `Lists the branches and functions of the core packages that no sim
   --from N     first seed (default: 1)
   --no-build   use the existing build`
 
-const CORE = [
-  'raft-core',
-  'storage-memory',
-  'storage-level',
-  'transport-tcp',
-  'transport-grpc',
-  'kv-state-machine',
-].map((name) => `packages/${name}`)
+const CORE = CORE_PACKAGES.map((name) => `packages/${name}`)
 const SIM = join(ROOT, 'apps/sim/dist/main.js')
 
 const options = readOptions(

@@ -3,6 +3,7 @@ import { mkdir, writeFile } from 'node:fs/promises'
 import { dirname, join } from 'node:path'
 import ts from 'typescript'
 import { expect, test } from 'vitest'
+import { CORE_PACKAGES } from '../libraries.js'
 import { findBlocks } from '../markdown.js'
 import { AMBIENT_MODULES, COMMENT_CONTEXT, CONTEXTS } from './example-contexts.ts'
 import { readPageWithExamples } from './example-files.ts'
@@ -16,14 +17,7 @@ import {
 } from './example-projects.ts'
 
 const MAX_COLUMNS = 80
-const CORE_SOURCES = [
-  'raft-core',
-  'storage-memory',
-  'storage-level',
-  'transport-tcp',
-  'transport-grpc',
-  'kv-state-machine',
-].map((name) => `packages/${name}/src/*.ts`)
+const CORE_SOURCES = CORE_PACKAGES.map((name) => `packages/${name}/src/*.ts`)
 /**
  * Matches a file name comment on the first line of an example. Other examples can import the
  * example by that name.
