@@ -6,7 +6,7 @@ import { readdirSync, readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import ts from 'typescript'
 
-const BRAND = /recognizeCopies\(this|Symbol\.hasInstance/
+const BRAND = /brandClass\(this|Symbol\.hasInstance/
 const STATELESS = /^(Text(En|De)coder|RegExp|\w*Error)$/
 
 /**
@@ -27,7 +27,7 @@ export function findCopyHazards(directory, names, exemptionsOf) {
     const exempt = exemptionsOf(name)
     const isNew = (each) => !exempt.includes(each)
     return [
-      ...classes.filter(isNew).map((each) => `tests the identity of ${each}: use recognizeCopies`),
+      ...classes.filter(isNew).map((each) => `tests the identity of ${each}: use brandClass`),
       ...state
         .filter(isNew)
         .map((each) => `has the module state ${each}, which copies do not share`),

@@ -1,6 +1,6 @@
 /**
  * The classes and module variables that need not work across copies of their library. Add a name only
- * if one of the reasons below applies. Otherwise, brand the class with `recognizeCopies`, or keep the
+ * if one of the reasons below applies. Otherwise, brand the class with `brandClass`, or keep the
  * state in an object that the caller passes in.
  */
 

@@ -1,6 +1,6 @@
 /** The argument passed to a lock or leadership callback. */
 import type { Condition } from '@coracle/etcd-client'
-import { recognizeCopies } from '@coracle/etcd-client/internal'
+import { brandClass } from '@coracle/etcd-client/internal'
 
 export interface Grant<Held = Condition> {
   /**
@@ -26,7 +26,7 @@ export type Holder<Result, Held = Condition> = (grant: Grant<Held>) => Result | 
 /** Thrown if the lock may have been lost while the callback was running. */
 export class LockLostError extends Error {
   static {
-    recognizeCopies(this, 'LockLostError')
+    brandClass(this, 'LockLostError')
   }
 
   override readonly name = 'LockLostError'

@@ -3,7 +3,7 @@
  *
  * @packageDocumentation
  */
-export { recognizeCopies } from '@coracle/etcd-protocol/internal'
+export { brandClass } from '@coracle/etcd-protocol/internal'
 export { verifySnapshot } from './admin/maintenance.ts'
 export {
   checkNames,

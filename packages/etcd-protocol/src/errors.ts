@@ -4,12 +4,12 @@
  * Clients match on the messages, so they are part of the protocol.
  */
 import { Code } from './code.ts'
-import { recognizeCopies } from './package-instances.ts'
+import { brandClass } from './package-instances.ts'
 
 /** An error with a gRPC status code and an etcd error message. */
 export class EtcdError extends Error {
   static {
-    recognizeCopies(this, 'EtcdError')
+    brandClass(this, 'EtcdError')
   }
 
   override readonly name = 'EtcdError'

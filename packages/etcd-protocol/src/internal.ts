@@ -20,7 +20,7 @@ export {
   type Sample,
   sortAllLabels,
 } from './metrics.ts'
-export { recognizeCopies } from './package-instances.ts'
+export { brandClass } from './package-instances.ts'
 export type { EnumSchema } from './schema-types.ts'
 export { complete, emptyMessage, enumOf, fieldsOf } from './schema.ts'
 export { CLOSED_CATALOG, TablesLayout } from './tables-layout.ts'

@@ -137,6 +137,8 @@ describe('a leader', () => {
 
   test('does not transfer leadership to a higher-priority node whose last disk write was slow', () => {
     const cluster = ledByA({ a: 1, b: 2, c: 1 })
+    // Lets the members save the commit index, so that the slow write is the last one.
+    cluster.tick(2)
     const preferred = cluster.at('b')
     preferred.slowDisk = true
     cluster.propose('a', 'x')

@@ -1,4 +1,4 @@
-import { recognizeCopies } from '@coracle/raft-core/internal'
+import { brandClass } from '@coracle/raft-core/internal'
 
 /**
  * Error codes. Each code indicates whether the command was applied.
@@ -25,7 +25,7 @@ export type ReplicaErrorCode =
 /** An operational error. The `code` is part of the API; the message may change. */
 export class ReplicaError extends Error {
   static {
-    recognizeCopies(this, 'ReplicaError')
+    brandClass(this, 'ReplicaError')
   }
 
   override readonly name = 'ReplicaError'

@@ -5,7 +5,7 @@ import { expect, onTestFinished, test } from 'vitest'
 import { findCopyHazards } from '../copies.js'
 
 const LOWER = `export class Plain {}
-export class Branded { static { recognizeCopies(this, 'Branded') } }`
+export class Branded { static { brandClass(this, 'Branded') } }`
 
 function check(upper: string, exemptions: string[] = []): string[] {
   const directory = mkdtempSync(join(tmpdir(), 'coracle-copies-'))

@@ -1,4 +1,4 @@
-import { recognizeCopies } from '@coracle/etcd-client/internal'
+import { brandClass } from '@coracle/etcd-client/internal'
 
 /** A restore point in an archive. */
 export interface Moment {
@@ -37,7 +37,7 @@ export type BackupErrorCode =
  */
 export class BackupError extends Error {
   static {
-    recognizeCopies(this, 'BackupError')
+    brandClass(this, 'BackupError')
   }
 
   override readonly name = 'BackupError'

@@ -1,5 +1,5 @@
 import { RaftError } from '@coracle/raft-core'
-import { type RejectionRecord, withoutRejection } from '@coracle/raft-core/internal'
+import type { RejectionRecord } from '@coracle/raft-core/internal'
 import { describeFailedLookup } from '@coracle/raft-core/internal/node'
 import type { Network } from '../network/network.ts'
 import {
@@ -85,8 +85,8 @@ export class RejoinCheck {
     } catch (error) {
       if (!(error instanceof RaftError && error.reason === 'copy')) throw error
       const { lifetime, data } = this.#context
-      const { hardState } = withoutRejection(await data.storage.load())
-      const advice = await lifetime.wait(() => this.#rejection.store('copy', hardState))
+      const stored = await data.storage.load()
+      const advice = await lifetime.wait(() => this.#rejection.store('copy', stored))
       const { message, reason, runningAt } = error
       throw new RaftError('WRONG_STORAGE', `${message}. ${advice}`, { reason, runningAt })
     }

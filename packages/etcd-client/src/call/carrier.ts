@@ -3,7 +3,7 @@
  * EtcdErrors.
  */
 import { Code } from '@coracle/etcd-protocol'
-import { recognizeCopies } from '@coracle/etcd-protocol/internal'
+import { brandClass } from '@coracle/etcd-protocol/internal'
 import { EtcdError } from '@coracle/etcd-protocol/errors'
 import type { ConnectError } from './client-error.ts'
 import type { LocalMember } from './local-member.ts'
@@ -59,7 +59,7 @@ export interface Stream {
 /** The request failed before it reached a member. */
 export class NotSentError extends EtcdError {
   static {
-    recognizeCopies(this, 'NotSentError')
+    brandClass(this, 'NotSentError')
   }
 
   /**

@@ -1,4 +1,4 @@
-import { recognizeCopies } from '@coracle/etcd-protocol/internal'
+import { brandClass } from '@coracle/etcd-protocol/internal'
 import { EtcdError } from '@coracle/etcd-protocol/errors'
 
 /**
@@ -32,7 +32,7 @@ interface Details {
  */
 export class ClientError extends EtcdError {
   static {
-    recognizeCopies(this, 'ClientError')
+    brandClass(this, 'ClientError')
   }
 
   readonly outcome: Outcome

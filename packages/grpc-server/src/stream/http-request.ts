@@ -1,7 +1,7 @@
 /** An HTTP request received over HTTP/2. */
 import type { IncomingHttpHeaders } from 'node:http'
 import { Readable } from 'node:stream'
-import { recognizeCopies } from '@coracle/raft-core/internal'
+import { brandClass } from '@coracle/raft-core/internal'
 import { type Identity, identityOf } from '../identity.ts'
 import type { HttpHead } from './request-head.ts'
 import type { HttpRequest } from './http-exchange.ts'
@@ -48,7 +48,7 @@ interface Parts {
 
 export class Http2Request extends Readable implements HttpRequest {
   static {
-    recognizeCopies(this, 'Http2Request')
+    brandClass(this, 'Http2Request')
   }
 
   readonly method: string

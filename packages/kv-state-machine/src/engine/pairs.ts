@@ -1,4 +1,4 @@
-import { recognizeCopies } from '@coracle/raft-core/internal'
+import { brandClass } from '@coracle/raft-core/internal'
 import type { MaybePromise, Task } from '../tasks/task.ts'
 import type { KeyValue } from './key-value.ts'
 
@@ -13,7 +13,7 @@ export interface Pairs extends Iterable<KeyValue> {
 /** Thrown when reading a lazily loaded result ({@link Pairs}) that has expired. */
 export class PairsGoneError extends Error {
   static {
-    recognizeCopies(this, 'PairsGoneError')
+    brandClass(this, 'PairsGoneError')
   }
 
   override readonly name = 'PairsGoneError'

@@ -20,10 +20,10 @@ export async function rejectLostLog(parts: {
   readonly signal: AbortSignal
 }): Promise<never> {
   const { error, raft, rejection, writes, environment, options, signal } = parts
-  const { hardState } = raft
+  const { hardState, lastIndex } = raft
   const batch = raft.finalWrite()
   const stored = new Promise<string>((resolve) =>
-    writes.add(() => rejection.store('lost-log', hardState, batch).then(resolve)),
+    writes.add(() => rejection.store('lost-log', { hardState, lastIndex }, batch).then(resolve)),
   )
   const timeout = sleep(environment, options.requestTimeoutTicks * options.tickMs, signal)
   const advice = await Promise.race([

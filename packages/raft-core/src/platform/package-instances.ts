@@ -5,7 +5,7 @@
  * Objects are branded with a global symbol, so `name` must never change. A subclass inherits the
  * brand, but matches only its own instances unless it also calls this function.
  */
-export function recognizeCopies(type: { readonly prototype: object }, name: string): void {
+export function brandClass(type: { readonly prototype: object }, name: string): void {
   const mark = Symbol.for(`@coracle/${name}`)
   Object.defineProperty(type.prototype, mark, { value: true })
   Object.defineProperty(type, Symbol.hasInstance, {

@@ -1,12 +1,12 @@
 import { wrongType } from '../arguments/checks.ts'
 import { isBytes } from '../arguments/type-of.ts'
 import type { StateMachine } from '../contracts/state-machine.ts'
-import { recognizeCopies } from '../platform/package-instances.ts'
+import { brandClass } from '../platform/package-instances.ts'
 
 /** `snapshot` returned the wrong type. Unlike a failed read, this is never temporary. */
 export class SnapshotTypeError extends TypeError {
   static {
-    recognizeCopies(this, 'SnapshotTypeError')
+    brandClass(this, 'SnapshotTypeError')
   }
 }
 

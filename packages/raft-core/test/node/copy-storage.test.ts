@@ -1,7 +1,7 @@
 import { failEachStep, FAULTS } from '@coracle/tooling-vitest/fail-each-step'
 import { expect, test, vi } from 'vitest'
 import { copyStorage, type Entry, recoverCluster } from '../../src/index.ts'
-import { INCOMPLETE_COPY } from '../../src/node/startup/owner.ts'
+import { INCOMPLETE_COPY } from '../../src/protocol/state/stored-commit-index.ts'
 import { Disk } from '../support/disk.ts'
 import { text, voters } from '../support/messages.ts'
 import { Server } from '../support/server.ts'

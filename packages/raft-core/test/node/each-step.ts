@@ -2,7 +2,7 @@
 import { failEachStep, type Fault, type Steps } from '@coracle/tooling-vitest/fail-each-step'
 import { beforeAll, describe, expect, test } from 'vitest'
 import { bootstrapFromState, recoverCluster, restoreNode, type Storage } from '../../src/index.ts'
-import { INCOMPLETE_COPY } from '../../src/node/startup/owner.ts'
+import { INCOMPLETE_COPY } from '../../src/protocol/state/stored-commit-index.ts'
 import { bytesOf } from '../support/backups.ts'
 import { Disk } from '../support/disk.ts'
 import { DurableListMachine } from '../support/durable-machine.ts'

@@ -133,7 +133,7 @@ test('a callback that throws does not keep the callbacks of other groups from ru
 test('a snapshot that never opens delays the other transfers by at most 40 seconds', async () => {
   const scheduler = new SnapshotScheduler(virtualTime())
   const history = { wastedSlices: 0, wasInterrupted: false }
-  const request = { needsCopy: false, onGranted() {} }
+  const request = { needsSnapshot: false, onGranted() {} }
   const delays: number[] = []
   for (let attempt = 0; attempt < 6; attempt++) {
     const startMs = virtualTime().now()

@@ -1,6 +1,6 @@
 /** Error types, and helpers that classify client errors. */
 import { Code } from '@coracle/etcd-client'
-import { hasCode, hasMessage, isOutage, recognizeCopies } from '@coracle/etcd-client/internal'
+import { hasCode, hasMessage, isOutage, brandClass } from '@coracle/etcd-client/internal'
 
 /**
  * Error codes. Every code except `OUTCOME_UNKNOWN` guarantees that the transaction did not and will
@@ -35,7 +35,7 @@ export type TablesErrorCode =
  */
 export class TablesError extends Error {
   static {
-    recognizeCopies(this, 'TablesError')
+    brandClass(this, 'TablesError')
   }
 
   override readonly name = 'TablesError'

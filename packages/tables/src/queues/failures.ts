@@ -1,5 +1,5 @@
 /** Retry policy and error recording for failed jobs. */
-import { checkType, recognizeCopies } from '@coracle/etcd-client/internal'
+import { checkType, brandClass } from '@coracle/etcd-client/internal'
 import { checkOptions } from '../base/checks.ts'
 import { formatError, isTablesError } from '../base/errors.ts'
 import type { Job } from './definition.ts'
@@ -14,7 +14,7 @@ import type { Job } from './definition.ts'
  */
 export class JobError extends Error {
   static {
-    recognizeCopies(this, 'JobError')
+    brandClass(this, 'JobError')
   }
 
   override readonly name = 'JobError'

@@ -1,5 +1,5 @@
 /** Public types for `importRows`. */
-import { recognizeCopies } from '@coracle/etcd-client/internal'
+import { brandClass } from '@coracle/etcd-client/internal'
 import type { Key } from '../format/keys.ts'
 
 /**
@@ -40,7 +40,7 @@ export interface Line {
 /** Thrown when an import fails. `cause` holds the underlying error. */
 export class ImportError extends Error {
   static {
-    recognizeCopies(this, 'ImportError')
+    brandClass(this, 'ImportError')
   }
 
   override readonly name = 'ImportError'

@@ -108,7 +108,7 @@ class LeadershipCache implements Leadership {
     this.changes += 1
   }
 
-  #observeAppliedTerm({ term, appliedTerm = term }: NodeStatus): void {
+  #observeAppliedTerm({ appliedTerm }: NodeStatus): void {
     this.#appliedTerm = Math.max(this.#appliedTerm, appliedTerm)
   }
 

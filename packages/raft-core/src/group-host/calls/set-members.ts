@@ -72,9 +72,7 @@ async function awaitCatchUp<Group extends HostedGroup>(
       )
     const behind = peers.filter(
       ({ id, part, matchIndex, isCaughtUp }) =>
-        wanted.includes(id) &&
-        part === 'learner' &&
-        (isCaughtUp === false || matchIndex < lastIndex),
+        wanted.includes(id) && part === 'learner' && (!isCaughtUp || matchIndex < lastIndex),
     )
     if (behind.length === 0) return
     const silent = behind.find(({ active }) => !active)

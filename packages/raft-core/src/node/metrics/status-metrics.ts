@@ -39,7 +39,7 @@ export function statusMetrics(status: NodeStatus): readonly Metric[] {
     [
       'peer_caught_up',
       '1 if the peer keeps up with the log, on the leader.',
-      each((peer) => Number(peer.isCaughtUp ?? peer.active)),
+      each((peer) => Number(peer.isCaughtUp)),
     ],
   ])
 }

@@ -4,7 +4,8 @@ import { assert, RaftError } from '../../errors.ts'
 import { checkStorage, checkWaiting } from '../arguments.ts'
 import type { Waiting } from '../requests.ts'
 import { untilAborted } from '../snapshots/snapshot-stream.ts'
-import { checkComplete, INCOMPLETE_COPY } from '../startup/owner.ts'
+import { INCOMPLETE_COPY } from '../../protocol/state/stored-commit-index.ts'
+import { checkComplete } from '../startup/owner.ts'
 
 const BATCH_BYTES = 4 << 20
 /**

@@ -4,6 +4,7 @@ import type {
   DurableStateMachine,
 } from '../../contracts/durable-state-machine.ts'
 import type { Storage, Stored } from '../../contracts/storage.ts'
+import { formatCommitIndex } from '../../protocol/state/stored-commit-index.ts'
 import type { Entry, LogIndex, Position } from '../../types.ts'
 import { withClusterId } from '../snapshots/durable-state.ts'
 
@@ -43,10 +44,13 @@ export async function commitFirstCommands(
   firstCommands: FirstCommands,
   data: RecoveredData & { readonly storage: Storage },
   { hardState, owner }: Pick<Stored, 'hardState' | 'owner'>,
-  mark = 0,
+  isRestored = false,
 ): Promise<void> {
   const entries = await createFirstEntries(firstCommands, data, owner)
-  const commitIndex = data.last.index + entries.length + mark
+  const commitIndex = formatCommitIndex({
+    commitIndex: data.last.index + entries.length,
+    isRestored,
+  })
   await data.storage.append({ reset: null, entries, hardState: { ...hardState, commitIndex } })
 }
 

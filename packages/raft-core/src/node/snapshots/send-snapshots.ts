@@ -192,7 +192,7 @@ export class SnapshotSender {
       const onGranted = (): void => scheduler.enqueue(() => this.#startIfDue(id))
       this.#slots.set(
         id,
-        transport.raftGroup.queueTransfer(id, { needsCopy: needsData, onGranted }),
+        transport.raftGroup.queueTransfer(id, { needsSnapshot: needsData, onGranted }),
       )
     }
     return this.#slots.get(id)?.state === 'granted'
