@@ -114,7 +114,7 @@ test('status().appliedTerm advances with the state machine, and not with the ter
       await released
       // Measure before the worker can learn that this batch is applied.
       const { term } = commands.at(-1)!
-      process.nextTick(() => lags.push(term - lagging.node.status().appliedTerm!))
+      process.nextTick(() => lags.push(term - lagging.node.status().appliedTerm))
       return commands.map(({ index }) => index)
     },
   })

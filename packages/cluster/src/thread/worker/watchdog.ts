@@ -72,7 +72,7 @@ export class Watchdog {
   async #reconfigure(changes: { readonly leaderPriority?: number }): Promise<number> {
     for (;;) {
       try {
-        return (await this.#node.reconfigure(changes)).leaderPriority as number
+        return (await this.#node.reconfigure(changes)).leaderPriority
       } catch (error) {
         if (!(error instanceof RaftError)) throw error
       }
