@@ -339,7 +339,7 @@ describe('without a leader', () => {
       refused(14, 'etcdserver: no leader'),
     )
     expect(await harness.client.call('KV/Range', serializable)).toHaveProperty('header')
-    harness.node.changeStatus({ leader: 'abc', term: 3 })
+    harness.node.changeStatus({ leader: 'abc', term: 3, appliedTerm: 3 })
     expect(await harness.client.call('KV/Range', serializable, options)).toMatchObject({
       header: { raft_term: 3 },
     })
