@@ -127,6 +127,10 @@ const COMMANDS: Readonly<Record<string, Command>> = {
     if ('refused' in outcome) run.refuse(`${id} refused the change: ${outcome.why}`)
   },
 
+  remove(run, [id = '', member = '']) {
+    run.cluster.node(id).remove(member, (why) => run.refuse(`${id} refused the change: ${why}`))
+  },
+
   forget(run, [id = '']) {
     if (!run.cluster.node(id).raft.forgetLeader()) run.refuse(`${id} has no leader to forget`)
   },

@@ -29,6 +29,7 @@ export class ScenarioError extends Error {
  * | `transfer a b` | the leader `a` transfers its leadership to `b` |
  * | `forget a` | the follower `a` forgets its leader |
  * | `change a [if=n] step id …` | the leader `a` changes the membership, by steps such as `add-learner d`; with `if=n` only if the current membership index is `n` |
+ * | `remove a b` | the leader `a` removes `b` as `removeMember` does; unlike `change`, it first checks that the remaining voters have a working quorum |
  * | `pause a n` | the process of `a` stalls for `n` ticks |
  * | `deliver [a] [b] [type]` | delivers messages that are in flight now |
  * | `stabilize` | delivers messages until none is in flight |

@@ -21,9 +21,13 @@ export interface NodeView {
   /** The entries on the disk. */
   readonly log: readonly Entry[]
   readonly commitIndex: LogIndex
+  /** On a leader, the last index that each other member has acknowledged. */
+  readonly matchIndexes: Readonly<Record<NodeId, LogIndex>>
   /** True until the node knows that the cluster has formed. It then needs only a majority. */
   readonly needsAllVoters: boolean
   readonly membership: Membership
+  /** The members whose removal waits for this node's quorum check. */
+  readonly removing: readonly NodeId[]
   /** The applied commands, in order. */
   readonly applied: readonly string[]
   /** The nodes that this node cannot reach because of a partition. */
@@ -44,8 +48,10 @@ export function viewOf(node: ScenarioNode, cluster: ScenarioCluster): NodeView {
     electionTimeout,
     log: node.disk.log,
     commitIndex,
+    matchIndexes: Object.fromEntries(raft.peers.map((peer) => [peer.id, peer.matchIndex])),
     needsAllVoters: raft.isFounding,
     membership: raft.membership,
+    removing: node.removing,
     applied: [...node.state],
     cutFrom: [...cluster.nodes.keys()].filter((to) => cluster.isCut(id, to)),
   }
