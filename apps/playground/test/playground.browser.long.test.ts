@@ -80,14 +80,14 @@ test.runIf(hasChromium)(
       [
         [/^S2,/, 'Propose', /^Drop propose: S2/],
         0,
-        'propose S2 → S1 was lost; unlike the playground, a real node retries it',
+        'x=1 was lost on the way to S1: the message was dropped',
       ],
       [['Propose'], 3, 'S1 committed up to 3'],
       [['Crash', 'Restart'], 0, 'S2 restarted'],
       [[], 0, 'the commit index can fall back'],
       [['Partition', /^S3,/, 'Switch side'], 0, 'S2 S3 | S1 S4 S5'],
       [['Heal', 'Add learner'], 0, 'S1 uses the membership S1 S2 S3 S4 S5, learners: S6'],
-      [['Remove'], 0, 'S1 refused the change'],
+      [['Remove'], 0, 'another membership change is in progress'],
     ] as const) {
       await press(page, ...names)
       await step(page, steps)
@@ -197,8 +197,31 @@ test.runIf(hasChromium)('a tap drops a message', async () => {
 test.runIf(hasChromium)('a phone shows why a proposal was rejected', async () => {
   const page = await open('', PHONE)
   await button(page, 'Propose').tap()
-  const notice = (await page.getByRole('status').getByText('has no leader').boundingBox())!
-  const controls = (await page.getByRole('region', { name: 'Time' }).boundingBox())!
-  expect(notice.y).toBeGreaterThan(0)
-  expect(notice.y + notice.height).toBeLessThan(controls.y)
+  await expectInView(page, 'has no leader')
+})
+
+async function expectInView(page: Page, text: string): Promise<void> {
+  const { y, height } = (await page.getByRole('status').getByText(text).boundingBox())!
+  expect(y).toBeGreaterThan(0)
+  expect(y + height).toBeLessThan(page.viewportSize()!.height)
+}
+
+test.runIf(hasChromium)('a phone keeps the reason for a blocked election in view', async () => {
+  const page = await open('#moves=advance*20,crash S1,crash S2,crash S3,advance*60&at=83', PHONE)
+  await expectInView(page, 'S1, S2 and S3 are down')
+  await page.getByRole('region', { name: 'Rules' }).scrollIntoViewIfNeeded()
+  await expectInView(page, 'S1, S2 and S3 are down')
+  await button(page, 'Restart').tap()
+  expect(await page.getByRole('status').innerText()).toBe('')
+})
+
+test.runIf(hasChromium)('all text in the drawing is at least 11 px high on a phone', async () => {
+  const page = await open('#moves=advance*7&at=7', { viewport: { width: 360, height: 640 } })
+  const heights = await page
+    .locator('.cluster :is(.node, .packet.sent) text')
+    .evaluateAll((texts: SVGTextElement[]) =>
+      texts.map((text) => parseFloat(getComputedStyle(text).fontSize) * text.getScreenCTM()!.a),
+    )
+  expect(heights.length).toBeGreaterThan(15)
+  expect(Math.min(...heights)).toBeGreaterThanOrEqual(11)
 })

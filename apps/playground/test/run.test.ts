@@ -1,25 +1,16 @@
-import { existsSync, readFileSync } from 'node:fs'
+import { existsSync } from 'node:fs'
 import { runScenario } from '@coracle/simulator'
 import { createRandom } from '@coracle/simulator/internal'
 import { scaled } from '@coracle/tooling-vitest/long'
 import { describe, expect, test } from 'vitest'
-import { explainBlockedStart } from '../src/explain/first-start.ts'
-import { explainRejection, notesOf } from '../src/explain/notes.ts'
+import { notesOf } from '../src/explain/notes.ts'
 import { RULES } from '../src/explain/rules.ts'
 import { addressOf, placeOf } from '../src/run/address.ts'
 import * as moves from '../src/run/moves.ts'
 import { type Frame, FREE_PLAY } from '../src/run/story.ts'
 import { MAX_STEPS, type Timeline } from '../src/run/timeline.ts'
-import titles from '../src/stories.json'
+import { files, offeredMoves, open, packages, stories } from './runs.ts'
 
-const packages = new URL('../../../packages/', import.meta.url)
-const stories = Object.entries(titles).map(([name, title]) => ({
-  name,
-  title,
-  text: readFileSync(new URL(`simulator/scenarios/${name}.txt`, packages), 'utf8'),
-}))
-const files = [FREE_PLAY, ...stories]
-const open = (address: string): Timeline => placeOf(address, files).timeline
 const termsOf = ({ nodes }: Frame): string =>
   nodes.map(({ log }) => log.map(({ term }) => term).join('')).join(' ')
 const rulesAt = (timeline: Timeline, at: number) =>
@@ -90,44 +81,6 @@ test('attributes the step-down of an isolated leader to CheckQuorum', () => {
   expect(rulesAt(timeline, at)).toContain(RULES.checkQuorum)
 })
 
-test('explains that the first election waits for a stopped node, until it restarts', () => {
-  const timeline = open('#moves=crash S3,advance*60,restart S3,advance*60,crash S3')
-  expect(moves.leaderOf(timeline.frame(61))).toBeUndefined()
-  expect(explainBlockedStart(timeline.frame(61))).toContain('restart S3')
-  expect(moves.leaderOf(timeline.frame(timeline.end))).toBeDefined()
-  expect(explainBlockedStart(timeline.frame(timeline.end))).toBeNull()
-})
-
-test('a majority without the first leader either elects another, or the page explains why not', () => {
-  const explanations = new Set<string | null>()
-  for (let steps = 9; steps <= 13; steps += 1) {
-    const timeline = open(`#moves=advance*${steps},partition S1 | S2 S3 S4 S5,advance*80`)
-    const frame = timeline.frame(timeline.end)
-    explanations.add(explainBlockedStart(frame))
-    expect(explainBlockedStart(frame) === null).toBe(moves.leaderOf(frame) !== undefined)
-  }
-  expect([...explanations]).toEqual([
-    expect.stringContaining('A new cluster needs'),
-    expect.stringMatching(/^S2, S3, S4 and S5 did not learn .*heal the partition/),
-    null,
-  ])
-})
-
-test.each([
-  ['forward S2 x=1', 'S2 has no leader to forward to.'],
-  ['forward S2 x=1,advance*2', 'S2 has no leader to forward to.'],
-  ['forward S2 x=1,advance*20', null],
-  ['forward S2 x=1,crash S3', null],
-  ['advance*9,propose S1 x=1', 'S1 accepted 0 of 1 proposals: leadership is in doubt.'],
-  ['advance*20,stranger S6,campaign S6', 'S6 cannot campaign.'],
-  [
-    'advance*20,change S1 remove S1,advance*2,forward S2 x=1,advance*2',
-    'S1 rejected the proposal that S2 forwarded.',
-  ],
-])('after the actions %s, the rejection notice is %s', (actions, notice) => {
-  expect(explainRejection(open(`#moves=${actions}`).frames)).toBe(notice)
-})
-
 test.each(scaled([FREE_PLAY], files))(
   'restores random user actions in the tour "$title" from the URL',
   ({ name }) => {
@@ -135,19 +88,8 @@ test.each(scaled([FREE_PLAY], files))(
     let timeline = open(`#story=${name}`)
     for (let turn = 1; turn <= 150; turn += 1) {
       const at = timeline.end - (turn % 50 === 0 ? 7 : 0)
-      const frame = timeline.frame(at)
-      const node = random.pick(frame.nodes)
-      const offered = [
-        moves.propose(node, timeline.frames),
-        moves.crashOrRestart(node),
-        moves.campaign(node),
-        moves.changeSides(node, frame),
-        moves.removeMember(node, frame),
-        moves.addLearner(frame),
-        moves.promote(node, frame),
-        moves.heal(frame),
-        ...frame.inFlight.slice(0, 1).map(moves.drop),
-      ].filter((move) => move !== null)
+      const node = random.pick(timeline.frame(at).nodes)
+      const offered = offeredMoves(node, timeline.frames.slice(0, at + 1))
       timeline = timeline.branch(at, turn % 5 === 0 ? random.pick(offered) : 'advance')
       expect(rulesAt(timeline, timeline.end)).not.toEqual([])
     }

@@ -1,7 +1,9 @@
 /** Maps the events in a step to the Raft rules that explain them. Contains no protocol logic. */
-import { describeEvent, type Message, type NodeId, type RaftEvent } from '@coracle/raft-core'
+import { describeEvent, type Message, type RaftEvent } from '@coracle/raft-core'
 import type { NodeView, ScenarioEvent } from '@coracle/simulator/scenario'
-import type { Frame } from '../run/story.ts'
+import { type Frame, nodeOf } from '../run/story.ts'
+import { failuresOf } from './failures.ts'
+import { describeReason } from './labels.ts'
 import { type Rule, RULES } from './rules.ts'
 
 /**
@@ -34,25 +36,13 @@ const REFUSED_BY: Readonly<Record<string, Rule>> = {
   'a cluster already exists': RULES.founding,
 }
 
-/** Replaces the terse reasons in trace events. */
-const REASONS: Readonly<Record<string, string>> = {
-  'its term is over': 'stale term',
-  'the term is over': 'stale term',
-  'its log is behind': "the candidate's log is behind",
-  'its sender may yet learn that the leader is down':
-    'the sender may not have detected the crash yet',
-  'a better candidate campaigns': 'it is a better candidate',
-}
-
 /** Maps each entry type to the rule under which a leader appends it. */
 const APPENDED_BY = { command: RULES.propose, 'no-op': RULES.noOp, membership: RULES.change }
-
-const REJECTION_STEPS = 4
 
 export function notesOf(frame: Frame, before: Frame): readonly Note[] {
   const facts = [
     factOfMove(frame),
-    factOfRejection(frame),
+    ...failuresOf(frame, before).map((text): Fact => [null, text]),
     ...frame.events.map((event) => factOf(event, frame, before)),
     ...frame.nodes.map((node) => factOfApplying(node, nodeOf(before, node.id))),
   ].filter((fact) => fact !== null)
@@ -67,29 +57,6 @@ export function notesOf(frame: Frame, before: Frame): readonly Note[] {
   }))
 }
 
-/** Explains why the latest action was rejected. The text outlasts a few steps, so that it can be read. */
-export function explainRejection(past: readonly Frame[]): string | null {
-  for (const frame of past.slice(-REJECTION_STEPS).toReversed()) {
-    const fact = factOfRejection(frame)
-    if (fact !== null) return `${fact[1]}.`
-    if (frame.move !== 'advance') break
-  }
-  return null
-}
-
-function factOfRejection({ move, events }: Frame): Fact | null {
-  const [name, id] = move.split(' ')
-  if (name === 'campaign' && events.length === 0) return [null, `${id} cannot campaign`]
-  for (const event of events) {
-    if (event.type === 'request-refused') return [null, event.why]
-    if (event.type !== 'message-delivered') continue
-    const { message } = event
-    if (message.type === 'propose-reply' && message.accepted === 0)
-      return [null, `${message.from} rejected the proposal that ${message.to} forwarded`]
-  }
-  return null
-}
-
 function factOfMove({ move }: Frame): Fact | null {
   const [name, ...words] = (move.split('\n').at(-1) ?? '').split(' ')
   const [id, command] = words
@@ -102,6 +69,7 @@ function factOfMove({ move }: Frame): Fact | null {
   if (name === 'down')
     return [RULES.leaderDown, `${words.slice(1).join(' and ')} suspected that ${id} is down`]
   if (name === 'forward') return [RULES.forward, `a client proposed ${command} to ${id}`]
+  if (name === 'remove') return [RULES.quorumCheck, `a client asked ${id} to remove ${command}`]
   if (name === 'partition') return [null, `the network split into ${words.join(' ')}`]
   if (name === 'heal') return [null, 'the network healed']
   return null
@@ -116,8 +84,7 @@ function factOf(event: ScenarioEvent, frame: Frame, before: Frame): Fact | null 
   if (event.type === 'request-refused') return null
   if (!('node' in event)) {
     const { type, from, to } = event.message
-    const retry = type === 'propose' ? '; unlike the playground, a real node retries it' : ''
-    if (event.type === 'message-lost') return [null, `${type} ${from} → ${to} was lost${retry}`]
+    if (event.type === 'message-lost') return [null, `${type} ${from} → ${to} was lost`]
     return hasOutcome(event.message, frame) ? null : factOfMessage(event.message, nodeOf(frame, to))
   }
   if (event.type === 'message-sent')
@@ -135,10 +102,6 @@ function factOf(event: ScenarioEvent, frame: Frame, before: Frame): Fact | null 
   const entries =
     from === last.index ? `index ${from} of term ${last.term}` : `indexes ${from} to ${last.index}`
   return [rule, `${node} appended ${entries}`]
-}
-
-function describeReason(why: string): string {
-  return REASONS[why] ?? why
 }
 
 function describeChange(event: RaftEvent): string {
@@ -222,6 +185,8 @@ function ruleOf(
   if (type === 'entries-appended' && !leads) return RULES.append
   if (type === 'entries-appended') {
     const entry = node?.log.find(({ index }) => index === event.from)
+    // The quorum check appends a no-op, to see which members can store it.
+    if (entry?.type === 'no-op' && node?.removing.length) return RULES.quorumCheck
     return APPENDED_BY[entry?.type ?? 'command']
   }
   if (type === 'entries-truncated') return RULES.truncate
@@ -252,8 +217,4 @@ function ruleOfRole(
 
 function isJoint(node: NodeView | undefined): boolean {
   return node !== undefined && node.membership.outgoing.length > 0
-}
-
-function nodeOf({ nodes }: Frame, id: NodeId): NodeView | undefined {
-  return nodes.find((node) => node.id === id)
 }

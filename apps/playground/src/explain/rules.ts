@@ -126,6 +126,11 @@ export const RULES = {
     'protocol/rules/membership-change.ts',
     'The leader appends a membership change only after the previous one is committed',
   ),
+  quorumCheck: rule(
+    'extension',
+    'node/members/quorum-check.ts',
+    'A voter is removed only if a majority of the remaining voters responds',
+  ),
   membership: rule(
     '§6',
     'protocol/rules/log-changes.ts',

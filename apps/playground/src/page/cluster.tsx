@@ -1,10 +1,9 @@
 import type { NodeView } from '@coracle/simulator/scenario'
-import { explainBlockedStart } from '../explain/first-start.ts'
 import { colourOf } from '../explain/labels.ts'
-import { explainRejection } from '../explain/notes.ts'
 import { isRunning } from '../run/moves.ts'
+import { Explanation } from './explanation.tsx'
 import { Messages } from './messages.tsx'
-import { frame, past, selected, selectedId } from './player.ts'
+import { frame, selected, selectedId } from './player.ts'
 import { pressable } from './pressable.ts'
 import { pixels, seatOf, VIEW_BOX } from './ring.ts'
 
@@ -13,12 +12,10 @@ const HELP =
 
 export function Cluster() {
   const { nodes } = frame.value
-  const fault = [explainRejection(past.value), explainBlockedStart(frame.value)].join(' ').trim()
   return (
     <>
-      <p class={fault === '' ? 'muted' : 'fault'} role="status">
-        {fault || HELP}
-      </p>
+      <Explanation />
+      <p class="muted">{HELP}</p>
       <svg viewBox={VIEW_BOX}>
         {nodes.flatMap((node, at) =>
           nodes.slice(0, at).map(({ id }) => {
@@ -68,15 +65,21 @@ function Node({ node }: { node: NodeView }) {
       </text>
       <text y="13"> term {term} </text>
       <text class="role" y={seat.y < -20 ? -56 : 57}>
-        {captionOf(node)}
+        <tspan class="wide">{captionOf(node)}</tspan>
+        <tspan class="narrow">{captionOf(node, { isShort: true })}</tspan>
       </text>
     </g>
   )
 }
 
-function captionOf({ id, role, votes, log, membership }: NodeView): string {
+function captionOf(
+  { id, role, votes, log, membership }: NodeView,
+  { isShort = false } = {},
+): string {
+  const unit = votes.length === 1 ? 'vote' : 'votes'
+  if (role === 'pre-candidate' && isShort) return `${votes.length} pre-${unit}`
   if (role === 'candidate' || role === 'pre-candidate')
-    return `${role}, ${votes.length} ${votes.length === 1 ? 'vote' : 'votes'}`
+    return `${isShort ? '' : `${role}, `}${votes.length} ${unit}`
   if (role !== 'follower') return role
   if (log.length === 0) return 'waiting to join'
   return membership.learners.includes(id) ? 'learner' : role

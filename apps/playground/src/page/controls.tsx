@@ -1,4 +1,5 @@
 import { useEffect } from 'preact/hooks'
+import { Explanation } from './explanation.tsx'
 import { isPlaying, place, playTo, seek, speed, togglePlaying } from './player.ts'
 
 const SPEEDS = [0.5, 1, 2, 4, 16]
@@ -38,6 +39,7 @@ export function Controls() {
   }, [])
   return (
     <section class="card controls row" aria-label="Time">
+      <Explanation />
       <button title="Left arrow" disabled={at === 0} onClick={back}>
         Back
       </button>

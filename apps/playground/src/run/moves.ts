@@ -13,7 +13,8 @@ const COMMANDS = [
   'advance|heal',
   `(crash|restart|campaign|stranger) ${ID}`,
   `(propose|forward) ${ID} x=\\d{1,4}`,
-  `change ${ID} (add-learner|promote-learner|remove) ${ID}`,
+  `change ${ID} (add-learner|promote-learner) ${ID}`,
+  `remove ${ID} ${ID}`,
   `partition( ${ID})+ \\|( ${ID})+`,
   `drop ${ID} ${ID} [a-z-]+`,
 ]
@@ -102,5 +103,5 @@ export function promote({ id }: NodeView, frame: Frame): string | null {
 export function removeMember({ id }: NodeView, frame: Frame): string | null {
   const leader = leaderOf(frame)
   const isMember = leader?.membership.peers.some((peer) => peer.id === id)
-  return leader && isMember ? `change ${leader.id} remove ${id}` : null
+  return leader && isMember ? `remove ${leader.id} ${id}` : null
 }

@@ -4,6 +4,7 @@
  */
 import { sectionsOf } from '@coracle/simulator/internal'
 import {
+  type NodeView,
   type ScenarioStep,
   type ScenarioStepper,
   scenarioStepper,
@@ -57,6 +58,10 @@ export function storyOf({ name, title, text }: StoryFile): Story {
     chapters.push({ title: heading, text: sentences.join('. '), end: frames.length - 1 })
   }
   return { name, chapters, frames }
+}
+
+export function nodeOf({ nodes }: Frame, id: string): NodeView | undefined {
+  return nodes.find((node) => node.id === id)
 }
 
 export function frameOf(stepper: ScenarioStepper, move: string): Frame {
