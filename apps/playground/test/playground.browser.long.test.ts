@@ -59,7 +59,9 @@ test.runIf(hasChromium)(
 
     await page.getByRole('link', { name: '(c)' }).click()
     await page.getByRole('heading', { name: '(c)' }).waitFor()
-    expect(await textOf(page, 'Rules')).toMatch(/earlier term\s+§5.4.2\s+protocol\/commit.ts/)
+    expect(await textOf(page, 'Rules')).toMatch(
+      /earlier term\s+§5.4.2\s+protocol\/rules\/commit.ts/,
+    )
     await press(page, /^S4,/, 'Crash')
     await step(page, 2)
     expect(await textOf(page, 'Rules')).toContain('S1 committed up to 3')
