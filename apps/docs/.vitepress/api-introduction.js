@@ -49,12 +49,15 @@ function formatGuide({ route, library }) {
 function anchorMethods(markdown) {
   const methods = new Map()
   let owner
-  const anchored = markdown.replaceAll(/^### (.+)|^##### (\w+)\(\).*/gm, (heading, type, name) => {
-    owner = type ?? owner
-    if (name === undefined) return heading
-    const anchor = `${owner}-${name}`
-    methods.set(owner, [...(methods.get(owner) ?? []), `[${name}](#${anchor})`])
-    return `<a id="${anchor}"></a>\n\n${heading}`
-  })
+  const anchored = markdown.replaceAll(
+    /^### (.+)|^##### ([\w.]+)\(\).*/gm,
+    (heading, type, name) => {
+      owner = type ?? owner
+      if (name === undefined) return heading
+      const anchor = `${owner}-${name.replace('.', '-')}`
+      methods.set(owner, [...(methods.get(owner) ?? []), `[${name}](#${anchor})`])
+      return `<a id="${anchor}"></a>\n\n${heading}`
+    },
+  )
   return { anchored, methods }
 }
