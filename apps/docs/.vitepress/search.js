@@ -47,29 +47,50 @@ function addCodeSections(html) {
 
 /** The manual names an instance after the last word of its type, as in `node`, except for these. */
 const INSTANCES = {
-  RunningKvStore: ['kv', 'store'],
+  // `node` is a RunningNode, which repeats the members of this base type.
+  RaftNode: [],
+  KvStore: ['kv', 'store'],
   OpenDatabase: ['db'],
   EtcdClient: ['etcd', 'client'],
 }
 
-function namesOfMethod(name, owner, seenMethods) {
+function qualify(name, owner) {
   const instances = INSTANCES[owner] ?? [owner.replace(/.+(?=[A-Z])/, '').toLowerCase()]
-  const qualified = [owner, ...instances].map((prefix) => `${prefix}.${name}`)
+  return [owner, ...instances].map((prefix) => `${prefix}.${name}`)
+}
+
+/** `path` is a name such as `get`, or `leases.get` for the method of a nested object. */
+function namesOfMethod(path, owner, seen) {
+  const name = path.split('.').at(-1)
   // The dozen methods named `snapshot` must not displace the guides about snapshots.
-  const isFoundAlone = /[A-Z]/.test(name) || !seenMethods.has(name)
-  seenMethods.add(name)
-  return [`${name}()`, ...qualified, ...(isFoundAlone ? [name] : [])]
+  const isFoundAlone = /[A-Z]/.test(name) || !seen.has(name)
+  seen.add(name)
+  const nested = path === name ? [] : [path]
+  return [`${name}()`, ...qualify(path, owner), ...nested, ...(isFoundAlone ? [name] : [])]
+}
+
+/** Returns a subsection for each row of a table of properties, so that a result opens the row. */
+function outlineProperties(section, owner, seen) {
+  const rows = section.matchAll(/^\| <a id="(api-property-\S+)"><\/a> `(\w+)/gm)
+  const subsections = [...rows].map(([, id, name]) => {
+    // A name such as `lease` is also a word, and many types inherit the same option.
+    const isFoundAlone = /[a-z][A-Z]/.test(name) && !seen.has(name)
+    if (isFoundAlone) seen.add(name)
+    const names = [...qualify(name, owner), ...(isFoundAlone ? [name] : [])]
+    return `<h5>${name}<a href="#${id}"></a></h5>\n<p>${exact(names)}</p>`
+  })
+  return subsections.join('\n')
 }
 
 /** Reduces an API page to its headings, each followed by the names and codes that the section defines. */
-function outlineApi(page, seenMethods) {
+function outlineApi(page, seen) {
   let owner
   const textOf = (section) => {
-    const [, level, name, call = ''] = /^(#+) (\w+)(\(\))?/.exec(section.replaceAll('\\_', '_'))
+    const [, level, name, call = ''] = /^(#+) ([\w.]+)(\(\))?/.exec(section.replaceAll('\\_', '_'))
     if (level === '#') return 'API'
-    if (level === '#####' && call) return exact(namesOfMethod(name, owner, seenMethods))
-    const properties = section.match(/(?<=^\| <a id="api-property-\S+<\/a> `)\w+/gm) ?? []
-    if (level !== '###' || section.includes('\nRe-exports ')) return properties.join(' ')
+    if (level === '#####' && call) return exact(namesOfMethod(name, owner, seen))
+    if (level !== '###') return outlineProperties(section, owner, seen)
+    if (section.includes('\nRe-exports ')) return ''
     owner = name
     const names = exact([name, name + call, ...(name.endsWith('Code') ? findCodes(section) : [])])
     const rows = section.match(/^\| `[A-Z_]+`[^|]*\|/gm)
@@ -81,11 +102,9 @@ function outlineApi(page, seenMethods) {
 
 /** Returns the outline of each API page. The index page lists the core packages first. */
 function outlineApiPages() {
-  const seenMethods = new Set()
+  const seen = new Set()
   const routes = linksOf(read('api/index.md')).filter((link) => !link.startsWith('../'))
-  return new Map(
-    routes.map((link) => [`api/${link}`, outlineApi(read(`api/${link}`), seenMethods)]),
-  )
+  return new Map(routes.map((link) => [`api/${link}`, outlineApi(read(`api/${link}`), seen)]))
 }
 
 const apiOutlines = outlineApiPages()
@@ -107,23 +126,37 @@ export const searchOptions = {
     options: {
       tokenize: (text, field) => {
         // A name with underscores is found both as a whole and by its parts.
-        const words = (text.match(/\^\S+\$|(?:_|[^\s\p{P}])+/gu) ?? []).flatMap((word) =>
+        const words = (text.match(/\^\S+\$|[\p{L}\p{N}_]+/gu) ?? []).flatMap((word) =>
           /^\w+_/.test(word) ? [word, ...word.split('_')] : word,
         )
-        const name = field === undefined && /^(\w+\.)?(\w+)(\(\))?$/.exec(text.trim())
+        if (field !== undefined) return words
+        // A name can be pasted with its quotes, backticks, `await` or arguments.
+        const code = text.replaceAll(/[`'"]/g, '').trim()
+        const name = /^(?:await )?(?:\w+\.)*?(\w+\.)?(\w+)(\(.*)?$/.exec(code)
         if (!name) return words
-        const [, owner, member, call = ''] = name
-        return [...words, `^${member}${call}$`, ...(owner ? [`^${owner}${member}$`] : [])]
+        const [, owner, member, call] = name
+        return [
+          ...words,
+          `^${member}${call ? '()' : ''}$`,
+          ...(owner ? [`^${owner}${member}$`] : []),
+        ]
       },
-      processTerm: (term) => {
+      processTerm: (term, field) => {
         // Only case distinguishes the type `Storage` and the code `BUSY` from ordinary words.
         if (term.startsWith('^')) return /[a-z][A-Z]|_/.test(term) ? term.toLowerCase() : term
         // Drops stop words and strips suffixes, so that "retrying" finds "retries".
         const stopWords =
           /^(an?|and|are|as|be|can|do|does|for|from|how|i|if|in|is|it|my|of|on|or|should|the|there|to|we|what|when|where|which|why|with|you|your)$/i
-        return stopWords.test(term)
-          ? null
-          : term.toLowerCase().replace(/(?<=...)(ying|ies|ied|y|ing|ed|es|e|(?<!s)s)$/, '')
+        if (stopWords.test(term)) return null
+        const stem = term.toLowerCase().replace(/(?<=...)(ying|ies|ied|y|ing|ed|es|e|(?<!s)s)$/, '')
+        // A query uses only the first stem of its synonyms. The index keeps both, for incomplete words.
+        const synonyms = [
+          ['remov', 'delet', 'eras'],
+          ['tls', 'ssl', 'mtls'],
+          ['director', 'folder'],
+        ].find((stems) => stems.indexOf(stem) > 0)
+        if (!synonyms) return stem
+        return field === undefined ? synonyms[0] : [stem, synonyms[0]]
       },
     },
     searchOptions: {
@@ -143,9 +176,9 @@ export const searchOptions = {
           const kind = isRow ? (/^\/(api|repository)\//.test(id) ? 20 : 10) : 1
           return kind * (isCore || id.startsWith('/reference/') ? 100 : 1)
         }
-        // Otherwise, the core's guides rank above other guides, design pages, and symbols, in that order.
+        // Otherwise, the core's guides rank above other guides, design pages and history, and symbols, in that order.
         if (isRow || id.startsWith('/api/')) return 0.3
-        if (/^\/(design|internals)\/|CHANGELOG|src\/README/.test(id)) return 1
+        if (/^\/(design|internals)\/|CHANGELOG|upgrade-to|src\/README/.test(id)) return 1
         return isCore ? 2.5 : 2
       },
     },

@@ -29,6 +29,8 @@ await test('the search box opens the definition of an export, a method and a war
   for (const [query, url] of [
     ['startNode', /starting-a-node.html#startnode$/],
     ['node.backup()', /proposing-and-reading.html#backup$/],
+    ['`leases.grant`', /reading-and-writing.html#leasesgrant$/],
+    ['node.stopped', /proposing-and-reading.html#api-property-stopped$/],
     ['NO_LEADER', /errors.html#code-NO_LEADER$/],
   ]) {
     await page.getByRole('button', { name: 'Search' }).click()
@@ -36,7 +38,7 @@ await test('the search box opens the definition of an export, a method and a war
     await page.waitForFunction(`${url}.test(document.querySelector('.result')?.href)`)
     await page.keyboard.press('Enter')
     await page.waitForURL(url)
-    await page.locator(new URL(page.url()).hash).waitFor()
+    await page.locator(new URL(page.url()).hash).waitFor({ state: 'attached' })
     await assertShowsSection(page)
   }
 })
@@ -80,6 +82,19 @@ await test('a method that is declared as a property shows its example', async ()
   const page = await open('/api/raft-core/proposing-and-reading.html')
   const example = page.locator('pre', { hasText: 'node.backup()' })
   assert.match(await example.innerText(), /^await writeFile/m)
+})
+
+await test('the method of a nested object has its own section, with the lines of its example', async () => {
+  const page = await open('/api/kv-state-machine/reading-and-writing.html')
+  await link(page, 'leases.revoke').click()
+  await assertShowsSection(page)
+  const example = page.locator('pre', { hasText: 'kv.leases.revoke' })
+  assert.match(await example.innerText(), /^await kv.leases.revoke\(lease\)$/m)
+})
+
+await test("startKvStore opens with the core's form", async () => {
+  const page = await open('/api/kv-state-machine/starting-a-store.html')
+  assert.match(await page.locator('pre').first().innerText(), /: Promise<KvStore>/)
 })
 
 await test('an API page lists its methods, and links to its guide and its own package', async () => {

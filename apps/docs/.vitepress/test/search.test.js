@@ -49,7 +49,7 @@ function assertFound(cases) {
 }
 
 const defines = ({ id, html }, name) =>
-  id.startsWith('/api/') && new RegExp(`^[^>]*>${name}\\b(?!.*Re-exports)`).test(html)
+  id.startsWith('/api/') && new RegExp(`^[^>]*>(\\w+\\.)?${name}\\b(?!.*Re-exports)`).test(html)
 
 const isHidden = (node) =>
   ts.getJSDocTags(node).some(({ tagName }) => /internal|deprecated/.test(tagName.text))
@@ -126,8 +126,9 @@ await test("a name or code that several packages have finds the core's first", (
 
 await test('a call as the manual writes it finds the method first', () => {
   for (const [query, owner] of [
-    ['kv.get', 'RunningKvStore'],
-    ['kv.watch', 'RunningKvStore'],
+    ['kv.get', 'KvStore'],
+    ['kv.watch', 'KvStore'],
+    ['node.close()', 'RunningNode'],
     ['node.addMember()', 'RunningNode'],
     ['etcd.get', 'EtcdClient'],
     ['db.transaction', 'OpenDatabase'],
@@ -136,6 +137,41 @@ await test('a call as the manual writes it finds the method first', () => {
     assert.ok(defines(result, /\.(\w+)/.exec(query)[1]), `${query} finds ${result.id}`)
     assert.equal(result.titles.at(-1), owner)
   }
+})
+
+await test('a property and the method of a nested object find their definition first', () => {
+  for (const [query, id] of [
+    ['node.stopped', '/api/raft-core/proposing-and-reading.html#api-property-stopped'],
+    ['electionTicks', '/api/raft-core/starting-a-node.html#api-property-electionticks'],
+    ['leases.grant', '/api/kv-state-machine/reading-and-writing.html#leasesgrant'],
+    ['kv.leases.get()', '/api/kv-state-machine/reading-and-writing.html#leasesget'],
+  ])
+    assert.equal(search(query)[0].id, id, query)
+})
+
+await test('a name that is pasted from code finds the same definition as the name', () => {
+  for (const [pasted, name] of [
+    ['`startNode`', 'startNode'],
+    ['`node.stopped`', 'node.stopped'],
+    ["'NO_SPACE'", 'NO_SPACE'],
+    ["await kv.put('greeting', 'hello')", 'kv.put'],
+  ])
+    assert.equal(search(pasted)[0].id, search(name)[0].id, pasted)
+})
+
+await test("a topic finds the core's guide, also by a synonym", () => {
+  for (const [query, section] of [
+    ['levelStorage options', '/storage-level/README.html#options'],
+    ['tcpTransport options', '/transport-tcp/README.html#options'],
+    ['delete a node', '/core/membership.html#adding'],
+    ['tls', '/transport-tcp/README.html#tls'],
+    ['ssl', '/transport-tcp/README.html#tls'],
+    ['copied folder', '/core/membership.html#copied-directories'],
+  ])
+    assert.ok(
+      search(query).some(({ id }) => id.includes(section)),
+      query,
+    )
 })
 
 await test('a question has the same results as its keywords', () => {
