@@ -88,6 +88,14 @@ test.each([...folders])(
   },
 )
 
+test("raft-core's membership snippet runs before the last line of its example", async () => {
+  const page = readPage('packages/raft-core/README.md')
+  const [example, snippet] = findBlocks(page, ['ts'])
+  const code = example!.replace(/.*\n$/, (lastLine: string) => snippet + lastLine)
+  const output = await runExample({ code, installed: installedBy(page), modules: [] })
+  expect(output).toBe("1\n2\n3\n[ 'a', 'b', 'c', 'd' ]\n")
+})
+
 test('the root README example compiles and can run twice on the same data directory', async () => {
   const page = readPage('README.md')
   const cwd = await projectWith([...installedBy(page), '@types/node'])
