@@ -20,7 +20,8 @@ function valueOf(words: string): number | boolean | string {
 
 test('options.md lists every option and its default', async () => {
   const page = await textOf('../../apps/docs/core/options.md')
-  const rows = [...page.matchAll(/^\| `(\w+)` \| ([^|]+) \|[^|]*\|[^|]*\|$/gm)]
+  const tuning = page.slice(page.indexOf('## Common tuning options'))
+  const rows = [...tuning.matchAll(/^\| `(\w+)` \| ([^|]+) \|/gm)]
   const table = Object.fromEntries(rows.map(([, name, words]) => [name, valueOf(words!.trim())]))
   expect(table).toEqual(resolveOptions({}))
 })
