@@ -8,6 +8,8 @@ export async function buildConsole(outdir) {
     absWorkingDir: fileURLToPath(new URL('.', import.meta.url)),
     entryPoints: ['src/index.html', 'src/icon.svg', 'src/main.tsx', 'src/main.css'],
     loader: { '.html': 'copy', '.svg': 'copy' },
+    // Resolve by path, because an installation from git has no workspace links.
+    alias: { '@coracle/etcd-protocol/internal': '../../packages/etcd-protocol/src/internal.ts' },
     outdir,
     bundle: true,
     minify: true,

@@ -11,7 +11,7 @@ export {
 } from './backup-status.ts'
 export { UNKNOWN_CLUSTER_ID } from './cluster-id.ts'
 export { type Freeze, freezeId, freezeOf } from './freeze.ts'
-export { escaped, formatKey, hexEscaped } from './key-text.ts'
+export { escaped, formatKey, hexEscaped, unescapeKey } from './key-text.ts'
 export {
   type Family,
   formatFamilies,

@@ -21,6 +21,21 @@ export function formatKey(key: Uint8Array | string): string {
 }
 
 /**
+ * The inverse of `formatKey`. A backslash that does not start an escape sequence is kept. The web
+ * console runs this function in the browser, so it must not use `Buffer`.
+ */
+export function unescapeKey(text: string): Uint8Array {
+  const encoder = new TextEncoder()
+  const bytes = new Uint8Array(3 * text.length)
+  let length = 0
+  for (const [at, part] of text.split(/\\(\\|x[\da-fA-F]{2})/).entries()) {
+    if (at % 2 === 1 && part !== '\\') bytes[length++] = Number.parseInt(part.slice(1), 16)
+    else length += encoder.encodeInto(part, bytes.subarray(length)).written
+  }
+  return bytes.subarray(0, length)
+}
+
+/**
  * Converts bytes to a string, calling `escape` for each quote, backslash or character outside
  * printable ASCII. Invalid UTF-8 bytes become `\xNN`.
  */

@@ -1,5 +1,5 @@
 import { expect, onTestFinished, test, vi } from 'vitest'
-import { formatKey } from '../src/key-text.ts'
+import { formatKey, unescapeKey } from '../src/key-text.ts'
 
 test.each([
   ['a"\\', String.raw`a"\\`],
@@ -10,6 +10,11 @@ test.each([
   [Uint8Array.of(0xe0, 0x80, 0x80, 0xed, 0xa0, 0x80), String.raw`\xe0\x80\x80\xed\xa0\x80`],
 ])('formats key %j as %s', (key, text) => {
   expect(formatKey(key)).toBe(text)
+  expect([...unescapeKey(text)]).toEqual([...Buffer.from(key)])
+})
+
+test('keeps a backslash that does not start an escape sequence', () => {
+  expect(formatKey(unescapeKey('a\\b\\x4\\'))).toBe('a\\\\b\\\\x4\\\\')
 })
 
 test('formats a binary key without allocating a buffer per byte', () => {

@@ -1,21 +1,25 @@
 /** The lossless text encoding that the UI uses for binary keys. */
 import type { Key } from '@coracle/console/api'
+import { formatKey, unescapeKey } from '@coracle/etcd-protocol/internal'
 
-export { formatKey } from '@coracle/etcd-protocol/internal'
+export { formatKey }
 
 const SLASH = 0x2f
 
-/**
- * Decodes a key from its escaped text form. A backslash that does not start an escape sequence is
- * kept.
- */
+/** Matches an incomplete UTF-8 sequence at the end of a Latin-1 string. */
+const PARTIAL_CHARACTER = /(?:[\xc2-\xdf]|[\xe0-\xef][\x80-\xbf]?|[\xf0-\xf4][\x80-\xbf]{0,2})$/
+
 export function parseKey(text: Key): Buffer {
-  const parts = text.split(/\\(\\|x[\da-fA-F]{2})/)
-  return Buffer.concat(
-    parts.map((part, at) =>
-      at % 2 === 1 && part !== '\\' ? Buffer.from(part.slice(1), 'hex') : Buffer.from(part),
-    ),
-  )
+  return Buffer.from(unescapeKey(text))
+}
+
+/**
+ * Formats bytes that were cut at an arbitrary position. Omits a character that the cut has split,
+ * but keeps at least `minBytes`.
+ */
+export function formatStart(bytes: Uint8Array, minBytes = 0): Key {
+  const partial = PARTIAL_CHARACTER.exec(String.fromCharCode(...bytes.subarray(-3)))?.[0] ?? ''
+  return formatKey(bytes.subarray(0, Math.max(minBytes, bytes.length - partial.length)))
 }
 
 /**
