@@ -76,10 +76,16 @@ export interface Failure {
     | 'unsupported'
     | 'unavailable'
     | 'invalid'
+  /** The cause, in complete sentences. It omits the outcome, which applies only to writes. */
   readonly message: string
+  /** Whether a write may have been applied despite the failure. */
+  readonly outcome: 'not-applied' | 'unknown'
 }
 
-/** One line of the streaming `api/changes` response. */
+/**
+ * One line of the streaming `api/changes` response. While the member is current, a line is sent
+ * about once per second even if nothing changes.
+ */
 export interface ChangeBatch {
   /** Keys changed since the previous batch, or null if there are too many to list. */
   readonly keys: readonly Key[] | null

@@ -17,3 +17,13 @@ test.each([
     })
   },
 )
+
+test.each([
+  [503, '{"reason":"unavailable","outcome":"not-applied"}', 'not-applied'],
+  [503, '{"reason":"unavailable","outcome":"unknown"}', 'unknown'],
+  [413, 'from a proxy', 'not-applied'],
+  [504, 'from a proxy', 'unknown'],
+])('the outcome of HTTP %i with the body %s is %s', async (status, body, outcome) => {
+  const response = new Response(body, { status, headers: { 'content-type': 'application/json' } })
+  expect((await RequestError.read(response)).outcome).toBe(outcome)
+})

@@ -143,7 +143,7 @@ function Requests() {
   return (
     <Card title="Requests per second" aside={<a href={hrefOf('activity')}>View by client</a>}>
       <Loaded
-        query={useQuery('activity', {}, { everyMs: 5_000 })}
+        query={useQuery('activity', {}, { everyMs: 5_000, isCheap: true })}
         denied="Viewing statistics requires the root role."
       >
         {(activity) => <RatesChart activity={activity} />}

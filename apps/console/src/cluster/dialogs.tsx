@@ -8,6 +8,10 @@ export function MoveLeaderDialog({ member: { id, name } }: { member: Member }) {
       title={`Make ${name} the leader?`}
       confirm="Transfer leadership"
       action={() => request('moveLeader', { id })}
+      outcomes={{
+        'not-applied': 'Leadership was not transferred.',
+        unknown: 'The outcome is unknown. Check which member is the leader.',
+      }}
     >
       <p>Leadership is transferred once {name} has caught up. Writes pause briefly.</p>
     </Dialog>
@@ -41,7 +45,7 @@ export function BackupDialog() {
     Object.assign(document.createElement('a'), { href: url, download: '' }).click()
   }
   return (
-    <Dialog title="Download a backup" confirm="Download" action={download}>
+    <Dialog title="Download a backup" confirm="Download" action={download} outcomes={{}}>
       <p>
         The file contains all keys, values and users, unencrypted. It is an etcd snapshot, for{' '}
         <code>coracle snapshot restore</code> or <code>etcdutl</code>.

@@ -45,7 +45,9 @@ export function Topology({ cluster }: { cluster: Cluster }) {
             }
           />
           <text y={y < 0 ? -37 : 46}>
-            {name.length > MAX_NAME ? `…${name.slice(1 - MAX_NAME)}` : name}
+            {name.length > MAX_NAME
+              ? `…${name.slice(1 - MAX_NAME).replace(/^\p{Surrogate}/u, '')}`
+              : name}
           </text>
         </g>
       ))}

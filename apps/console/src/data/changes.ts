@@ -1,6 +1,6 @@
 /**
- * Watches a prefix. The server throttles updates to a few batches per second. If the watch is
- * rejected, the displayed keys are polled until a retry succeeds.
+ * Watches a prefix. The server throttles updates to a few batches per second. While the watch is
+ * rejected or silent, the displayed keys are polled.
  */
 import { signal } from '@preact/signals'
 import { useEffect } from 'preact/hooks'
@@ -12,36 +12,49 @@ import { isConnected, post } from './request.ts'
 import { login } from './session.ts'
 
 const MAX_CHANGES = 15
-const RETRY_MS = 2_000
+const RETRY_MS = 1_000
+/** The server sends a batch about once per second while its member is current. */
+const SILENCE_MS = 2_500
+/** A watch that is silent for this long is replaced, because its connection may be broken. */
+const REPLACE_MS = 15_000
 
 /** Sorted newest first. A gap is a period in which the prefix was not watched. */
 export const recentChanges = signal<readonly (Change | 'gap')[]>([])
-export const isLive = signal(false)
+/** Whether the watch is delivering batches. */
+export const isWatching = signal(false)
 export const isPaused = signal(false)
 
 /** Hidden tabs disconnect, because browsers allow only six connections per host across all tabs. */
 const isHidden = signal(document.hidden)
 document.addEventListener('visibilitychange', () => (isHidden.value = document.hidden))
 
+let silence: ReturnType<typeof setInterval> | undefined
+
 export function useChanges(request: RequestOf<'changes'>): void {
   const id = JSON.stringify(request)
   // A watch on a broken link can stay open without delivering anything, so it is replaced.
   const isWanted = !isPaused.value && !isHidden.value && isConnected.value
-  // Keep `isLive` set when switching watches, so that the badge does not flicker.
-  useEffect(() => () => (isLive.value = false), [isWanted])
+  // Keep `isWatching` set when switching watches, so that the badge does not flicker.
+  useEffect(() => {
+    if (!isWanted) return undefined
+    expectBatch()
+    return () => {
+      clearInterval(silence)
+      isWatching.value = false
+    }
+  }, [isWanted])
   useEffect(() => {
     const stop = new AbortController()
     let retry: ReturnType<typeof setTimeout> | undefined
     const connect = (prefix: Key): void => {
       follow({ ...request, prefix }, stop.signal).catch((error: unknown) => {
         if (stop.signal.aborted) return
-        const { reason, isTemporary } = RequestError.of(error)
+        const { reason } = RequestError.of(error)
         // A link can lead to permitted keys without limiting the search to them.
         if (reason === 'denied' && !hasPrefix(prefix, request.listed))
           return connect(request.listed)
-        isLive.value = false
+        isWatching.value = false
         markGap()
-        if (!isTemporary) reportChanges(null)
         retry = setTimeout(connect, RETRY_MS, request.prefix)
       })
     }
@@ -57,6 +70,14 @@ export function useChanges(request: RequestOf<'changes'>): void {
   useEffect(() => () => (recentChanges.value = []), [id])
 }
 
+function expectBatch(): void {
+  clearInterval(silence)
+  silence = setInterval(() => {
+    isWatching.value = false
+    reportChanges(null)
+  }, SILENCE_MS)
+}
+
 function markGap(): void {
   const changes = recentChanges.peek()
   if (changes[0] !== 'gap') recentChanges.value = ['gap', ...changes]
@@ -64,12 +85,13 @@ function markGap(): void {
 
 async function follow(request: RequestOf<'changes'>, abort: AbortSignal): Promise<never> {
   const { body } = await post('changes', request, abort)
-  const reader = body?.pipeThrough(new TextDecoderStream()).getReader()
-  isLive.value = true
+  const broken = new AbortController()
+  const reader = body?.pipeThrough(new TextDecoderStream(), { signal: broken.signal }).getReader()
   // Invalidate all key queries, because changes may have been missed before the watch started.
   reportChanges(null)
   for (let rest = ''; ;) {
-    const text = (await reader?.read())?.value
+    const replace = setTimeout(() => broken.abort(), REPLACE_MS)
+    const text = (await reader?.read().finally(() => clearTimeout(replace)))?.value
     if (text === undefined) throw new RequestError('unavailable', 'The watch was closed.')
     const lines = (rest + text).split('\n')
     rest = lines.pop() ?? ''
@@ -77,6 +99,8 @@ async function follow(request: RequestOf<'changes'>, abort: AbortSignal): Promis
       const { keys, changes } = JSON.parse(line) as ChangeBatch
       recentChanges.value = [...changes, ...recentChanges.peek()].slice(0, MAX_CHANGES)
       reportChanges(keys)
+      isWatching.value = true
+      expectBatch()
     }
   }
 }

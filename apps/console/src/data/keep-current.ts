@@ -1,4 +1,5 @@
 /** Schedules query refetches. */
+import { signal } from '@preact/signals'
 import type { Key } from '../api.ts'
 import { hasPrefix } from './keys.ts'
 import { RequestError } from './request-error.ts'
@@ -10,6 +11,8 @@ import { RequestError } from './request-error.ts'
 export interface Query<Data> {
   readonly data?: Data | undefined
   readonly error?: RequestError
+  /** Whether a refetch is overdue, so that `data` may be out of date. */
+  readonly isLate?: boolean
 }
 
 export interface QueryOptions {
@@ -27,10 +30,17 @@ export interface QueryOptions {
 }
 
 const TICK_MS = 250
-const RETRY_MS = 2_000
+const RETRY_MS = 1_000
 const MIN_PAUSE_MS = 750
-/** Wait this multiple of a query's duration before refetching, to limit server load. */
+/** Wait this multiple of a query's usual duration before refetching, to limit server load. */
 const PAUSE_FACTOR = 5
+/** A request has stalled if it takes this much longer than usual. */
+const STALL_MS = 1_500
+/** Longer than the 2 s for which a request waits for an unresponsive peer. */
+const LATE_MS = 3_000
+
+/** The number of displayed results that lag behind the watched keys. */
+export const outdatedQueries = signal(0)
 
 const running = new Set<{ changed(keys: readonly Key[] | null): void; refresh(): void }>()
 
@@ -54,44 +64,65 @@ export function keepCurrent<Data>(
   show: (query: Query<Data>) => void,
 ): () => void {
   let current: AbortController | null = null
-  let data: Data | undefined
-  let isStale = false
-  let dueAt = 0
+  let shown: Query<Data> = {}
+  let isOutdated = false
+  /** When the next request is due, and when the request in flight was due. */
+  let [dueAt, currentDueAt] = [Infinity, Infinity]
   let pausedUntil = 0
+  /** The shortest of these is the usual duration. The others may include a stall of the server. */
+  let lastDurations = [0, 0, 0]
 
+  const setOutdated = (value: boolean): void => {
+    outdatedQueries.value = outdatedQueries.peek() + Number(value) - Number(isOutdated)
+    isOutdated = value
+  }
+  const update = (result: Query<Data>): void => {
+    const isLate = performance.now() > Math.min(dueAt, currentDueAt) + LATE_MS
+    if (result === shown && isLate === (shown.isLate ?? false)) return
+    shown = { ...result, isLate }
+    setOutdated(below !== undefined && shown.data !== undefined && (isLate || !!shown.error))
+    show(shown)
+  }
   const start = (): void => {
     current?.abort()
     current = new AbortController()
-    isStale = false
-    const { signal } = current
+    const { signal: abort } = current
     const startedAt = performance.now()
+    currentDueAt = Math.min(dueAt, currentDueAt, startedAt)
+    dueAt = Infinity
     const finish = (result: Query<Data>): void => {
-      if (signal.aborted) return
+      if (abort.aborted) return
       const now = performance.now()
+      const mustRetry = result.error?.isTemporary
+      if (!mustRetry) lastDurations = [...lastDurations.slice(1), now - startedAt]
+      const usualMs = isCheap ? 0 : Math.min(...lastDurations)
+      // A member that resumes responds before it has caught up, so the next few polls follow quickly.
+      const hasStalled = everyMs < Infinity && Math.max(...lastDurations) > usualMs + STALL_MS
       current = null
-      data = result.data
-      pausedUntil = now + Math.max(MIN_PAUSE_MS, isCheap ? 0 : PAUSE_FACTOR * (now - startedAt))
-      dueAt = result.error?.isTemporary ? now + RETRY_MS : Math.max(now + everyMs, pausedUntil)
-      show(result)
+      currentDueAt = Infinity
+      pausedUntil = now + (mustRetry ? RETRY_MS : Math.max(MIN_PAUSE_MS, PAUSE_FACTOR * usualMs))
+      dueAt = Math.min(dueAt, mustRetry || hasStalled ? pausedUntil : now + everyMs)
+      update(result)
     }
     // oxlint-disable-next-line no-restricted-properties -- both signals last for one request
-    read(timeoutMs ? AbortSignal.any([signal, AbortSignal.timeout(timeoutMs)]) : signal).then(
+    read(timeoutMs ? AbortSignal.any([abort, AbortSignal.timeout(timeoutMs)]) : abort).then(
       (result) => finish({ data: result }),
       (reason: unknown) => {
         const error = RequestError.of(reason)
-        finish({ error, data: error.reason === 'denied' ? undefined : data })
+        finish({ error, data: error.reason === 'denied' ? undefined : shown.data })
       },
     )
   }
   const timer = setInterval(() => {
-    const now = performance.now()
-    if (current === null && !document.hidden && (now >= dueAt || (isStale && now >= pausedUntil)))
-      start()
+    if (document.hidden) return
+    if (current === null && performance.now() >= Math.max(dueAt, pausedUntil)) start()
+    else update(shown)
   }, TICK_MS)
   const query = {
     refresh: start,
     changed(keys: readonly Key[] | null) {
-      isStale ||= below !== undefined && (keys?.some((key) => hasPrefix(key, below)) ?? true)
+      if (below !== undefined && (keys?.some((key) => hasPrefix(key, below)) ?? true))
+        dueAt = Math.min(dueAt, performance.now())
     },
   }
   if (below !== undefined || everyMs < Infinity) running.add(query)
@@ -100,5 +131,6 @@ export function keepCurrent<Data>(
     running.delete(query)
     clearInterval(timer)
     current?.abort()
+    setOutdated(false)
   }
 }

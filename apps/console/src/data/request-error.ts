@@ -4,10 +4,12 @@ const MAX_CAUSE_LENGTH = 200
 
 export class RequestError extends Error {
   readonly reason: Failure['reason'] | 'disconnected'
+  readonly outcome: Failure['outcome']
 
-  constructor(reason: RequestError['reason'], message: string) {
+  constructor(reason: RequestError['reason'], message: string, outcome?: Failure['outcome']) {
     super(message)
     this.reason = reason
+    this.outcome = outcome ?? (this.isTemporary ? 'unknown' : 'not-applied')
   }
 
   /** Treats any error other than a `RequestError` as a connection failure. */
@@ -25,8 +27,12 @@ export class RequestError extends Error {
     const { status, headers } = response
     const text = await response.text()
     const type = headers.get('content-type') ?? ''
-    const { reason, message = '' } = type.startsWith('application/json') ? parseFailure(text) : {}
-    if (reason) return new RequestError(reason, message)
+    const {
+      reason,
+      message = '',
+      outcome,
+    } = type.startsWith('application/json') ? parseFailure(text) : {}
+    if (reason) return new RequestError(reason, message, outcome)
     const detail = type.startsWith('text/html') ? /<title>([^<]*)/i.exec(text)?.[1] : text
     const cause = detail
       ?.replace(/^\d{3} /, '')
@@ -41,7 +47,7 @@ export class RequestError extends Error {
         )
   }
 
-  /** Whether a retry may succeed. If true, a failed write may still have been applied. */
+  /** Whether a retry may succeed. */
   get isTemporary(): boolean {
     return this.reason === 'disconnected' || this.reason === 'unavailable'
   }

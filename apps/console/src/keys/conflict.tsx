@@ -21,7 +21,8 @@ export function useConflict(key: Key, pair: Pair | undefined) {
       await write((hasConflict ? theirs : pair)?.modRevision ?? 0)
     } catch (error) {
       if (pair && RequestError.of(error).reason === 'conflict') {
-        setTheirs(await request('get', { key, revision: 0 }))
+        // If this read fails, still report the conflict, whose outcome is known.
+        await request('get', { key, revision: 0 }).then(setTheirs, () => {})
         setMayOverwrite(false)
       }
       throw error

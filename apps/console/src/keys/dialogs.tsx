@@ -86,6 +86,7 @@ export function RestoreDialog(props: RequestOf<'restore'>) {
       title="Restore deleted keys?"
       confirm={`Restore ${counted(count, 'key')}`}
       action={count > 0 ? () => request('restore', { prefix, revision, until }) : null}
+      outcomes={{ unknown: 'Some keys may have been restored without confirmation.' }}
     >
       <p class="key">{prefix || 'All keys'}</p>
       <DatabaseWarning name={prefix} />

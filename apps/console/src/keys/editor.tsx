@@ -3,7 +3,7 @@ import { useRef, useState } from 'preact/hooks'
 import type { Key, Pair } from '../api.ts'
 import { request } from '../data/request.ts'
 import { keysHref } from '../data/route.ts'
-import { Dialog } from '../parts/dialog.tsx'
+import { Dialog, isDismissed } from '../parts/dialog.tsx'
 import { Choice } from '../parts/layout.tsx'
 import { useConflict } from './conflict.tsx'
 import { DatabaseWarning } from './database-warning.tsx'
@@ -45,8 +45,10 @@ export function Editor({ name, pair }: { name: Key; pair?: Pair }) {
     if (event.type === 'cut') document.execCommand('delete')
   }
   const save = async (value: Uint8Array): Promise<void> => {
+    const { hash } = location
     await guarded((modRevision) => request('put', { key, value: toBase64(value), modRevision }))
-    location.hash = keysHref({ key })
+    // Show the key only to a user who has waited for the result.
+    if (!isDismissed.value && location.hash === hash) location.hash = keysHref({ key })
   }
   return (
     <Dialog

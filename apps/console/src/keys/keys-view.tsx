@@ -1,5 +1,6 @@
 import { useEffect, useRef } from 'preact/hooks'
-import { isLive, isPaused, useChanges } from '../data/changes.ts'
+import { isPaused, isWatching, useChanges } from '../data/changes.ts'
+import { outdatedQueries } from '../data/keep-current.ts'
 import { hrefOf, route, shownRange, typedRoute, typeRoute } from '../data/route.ts'
 import { WriteButton } from '../parts/dialog.tsx'
 import { Icon } from '../parts/icon.tsx'
@@ -16,7 +17,7 @@ export function KeysView() {
   return (
     <>
       <Heading title="Keys" about="Values, history and live changes">
-        {isLive.value && <span class="badge ok">Live</span>}
+        {isWatching.value && outdatedQueries.value === 0 && <span class="badge ok">Live</span>}
         <button onClick={() => (isPaused.value = !isPaused.value)}>
           {isPaused.value ? 'Resume' : 'Pause'}
         </button>

@@ -1,5 +1,5 @@
 import type { Change, Deletion, Deletions, Key } from '../api.ts'
-import { isLive, recentChanges } from '../data/changes.ts'
+import { isWatching, recentChanges } from '../data/changes.ts'
 import { counted, number } from '../data/format.ts'
 import { useQuery } from '../data/query.ts'
 import { hrefOf, keysHref, route } from '../data/route.ts'
@@ -44,9 +44,9 @@ export function PrefixPane({ prefix }: { prefix: Key }) {
 
 function Changes() {
   const changes = recentChanges.value
-  if (isLive.value ? changes.length === 0 : changes.every((change) => change === 'gap'))
+  if (isWatching.value ? changes.length === 0 : changes.every((change) => change === 'gap'))
     return (
-      <Empty icon="activity" title={isLive.value ? 'Waiting for changes' : 'Not watching'}>
+      <Empty icon="activity" title={isWatching.value ? 'Waiting for changes' : 'Not watching'}>
         Choose a key to see its value and history.
       </Empty>
     )

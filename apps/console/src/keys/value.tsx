@@ -15,7 +15,7 @@ export function Value({ value }: { value: Base64 }) {
   const formats = useMemo(() => formatsOf(bytes), [bytes])
   const format = formats.find((each) => each === chosen) ?? formats[0]
   const text = useMemo(() => formatted(bytes, format), [bytes, format])
-  const start = text.slice(0, SHOWN_CHARACTERS)
+  const start = text.slice(0, SHOWN_CHARACTERS).replace(/\p{Surrogate}$/u, '')
   const shown = useMemo(
     () => (format === 'JSON' || format === 'Protobuf' ? highlighted(start) : start),
     [text, format],

@@ -41,6 +41,11 @@ export function WriteButton({
   )
 }
 
+const WRITE_OUTCOMES: Record<RequestError['outcome'], string> = {
+  'not-applied': 'Nothing was written.',
+  unknown: 'The outcome is unknown. Retry only if the change is safe to apply twice.',
+}
+
 interface DialogProps extends Parent {
   title: string
   confirm: string
@@ -49,9 +54,20 @@ interface DialogProps extends Parent {
   hasDraft?: boolean
   /** The action to run on confirmation. Null disables the confirm button. */
   action: (() => Promise<unknown>) | null
+  /** What to say about a failure's effect, if the action is not a single atomic write. */
+  outcomes?: Partial<typeof WRITE_OUTCOMES>
 }
 
-export function Dialog({ title, confirm, isDestructive, hasDraft, action, children }: DialogProps) {
+export function Dialog(props: DialogProps) {
+  const {
+    title,
+    confirm,
+    isDestructive,
+    hasDraft,
+    action,
+    outcomes = WRITE_OUTCOMES,
+    children,
+  } = props
   const dialog = useRef<HTMLDialogElement>(null)
   const failure = useRef<HTMLDivElement>(null)
   const titleId = useId()
@@ -94,10 +110,7 @@ export function Dialog({ title, confirm, isDestructive, hasDraft, action, childr
         {error && (
           <div ref={failure} tabIndex={-1}>
             <Notice tone="critical">
-              <p>{error.message}</p>
-              {error.isTemporary && (
-                <p>The outcome is unknown. Retry only if the change is safe to apply twice.</p>
-              )}
+              {error.message} {outcomes[error.outcome]}
             </Notice>
           </div>
         )}

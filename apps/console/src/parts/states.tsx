@@ -30,7 +30,7 @@ interface LoadedProps<Data> {
 }
 
 export function Loaded<Data>({
-  query: { data, error },
+  query: { data, error, isLate },
   children,
   denied,
   unsupported,
@@ -41,6 +41,7 @@ export function Loaded<Data>({
         {error && error.reason !== 'disconnected' && error.reason !== 'unauthenticated' && (
           <p class="stale">This may be out of date: {error.message}</p>
         )}
+        {!error && isLate && <p class="stale">This may be out of date: waiting for the server.</p>}
         {children(data)}
       </>
     )

@@ -13,6 +13,7 @@ const RETRY = {
   effect: 'is requeued immediately, and its attempt count is reset',
 }
 const DISCARD = { confirm: 'Discard', effect: 'is deleted, and no worker will run it' }
+const PARTIAL = 'Some jobs may already have been processed. Run this again to process the rest.'
 
 export function JobDialog({
   target,
@@ -61,6 +62,7 @@ export function AllDeadDialog({
       confirm={`${confirm} ${counted(count, 'job')}`}
       isDestructive={change.verb !== 'retry'}
       action={action}
+      outcomes={{ 'not-applied': PARTIAL, unknown: PARTIAL }}
     >
       <p>Each job {effect}. Jobs that fail from now on are not affected.</p>
       <p class="muted">

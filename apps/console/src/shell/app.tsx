@@ -57,7 +57,7 @@ export function App() {
 }
 
 function Sidebar({ cluster }: { cluster: Query<Cluster> }) {
-  const severity = cluster.error ? undefined : cluster.data?.findings[0]?.severity
+  const severity = cluster.error || cluster.isLate ? undefined : cluster.data?.findings[0]?.severity
   return (
     <header class="sidebar">
       <a class="brand" href={hrefOf('cluster')}>

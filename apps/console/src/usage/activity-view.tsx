@@ -12,7 +12,7 @@ const WINDOW = 'last 5 minutes'
 
 export function ActivityView() {
   const [span, setSpan] = useState<keyof typeof SPANS_MS>('1 hour')
-  const query = useQuery('activity', {}, { everyMs: 5_000 })
+  const query = useQuery('activity', {}, { everyMs: 5_000, isCheap: true })
   const unsupported = (
     <Empty icon="activity" title="This cluster does not collect statistics">
       <p>

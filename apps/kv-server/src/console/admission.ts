@@ -7,7 +7,7 @@ import { REQUESTS } from '@coracle/console/requests'
 import { checkJsonLimits } from '@coracle/etcd-api/internal'
 import { readBody } from '../base/read-body.ts'
 import { JSON_TYPE, type Request } from './http.ts'
-import { ConsoleError, toFailure } from './operations/failure.ts'
+import { ConsoleError, toFailure, TOO_LARGE } from './operations/failure.ts'
 import type { Caller } from './operations/operation.ts'
 
 /** The header that the web UI sends with every request. */
@@ -59,7 +59,9 @@ export function checkName(name: string): asserts name is RequestName {
 export async function checkCaller(name: RequestName, { etcd, options }: Caller): Promise<void> {
   if (name === 'signIn') return
   await etcd.raw.call('etcdserverpb.Maintenance/Status', {}, options).catch((error: unknown) => {
-    if (toFailure(error).reason !== 'denied') throw error
+    const { reason, message } = toFailure(error)
+    // The operation has not started, whatever the outcome of this RPC.
+    if (reason !== 'denied') throw new ConsoleError(reason, message, 'not-applied')
   })
 }
 
@@ -78,7 +80,7 @@ export async function readRequest<Name extends RequestName>(
   const body =
     Number(request.headers['content-length']) > maxBytes ? null : await readBody(request, maxBytes)
   if (body === null)
-    throw new ConsoleError('invalid', 'The request is too large. Nothing was written.')
+    throw new ConsoleError('invalid', hasValue ? TOO_LARGE : 'The request is too large.')
   const { data, error } = REQUESTS[name].safeParse(parseJson(new TextDecoder().decode(body)))
   if (error === undefined) return data as RequestOf<Name>
   throw invalid(error.issues.map(({ path, message }) => `${path.join('.') || 'it'} ${message}`))
@@ -90,13 +92,10 @@ function parseJson(text: string): unknown {
     return JSON.parse(text)
   } catch (error) {
     // Omit the parser's message, because it quotes the input, which may contain a password.
-    throw invalid([error instanceof SyntaxError ? 'it is not JSON' : toFailure(error).message])
+    throw invalid([error instanceof SyntaxError ? 'it is not JSON' : (error as Error).message])
   }
 }
 
 function invalid(faults: readonly string[]): ConsoleError {
-  return new ConsoleError(
-    'invalid',
-    `The request is not valid: ${faults.join('; ')}. Nothing was written.`,
-  )
+  return new ConsoleError('invalid', `The request is not valid: ${faults.join('; ')}.`)
 }

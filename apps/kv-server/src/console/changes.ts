@@ -12,10 +12,8 @@ import type { Caller } from './operations/operation.ts'
 
 const BATCH_MS = 300
 const BATCH_CHANGES = 50
-/**
- * Keepalive interval. Proxies close idle responses: nginx after 60 seconds, some others after 30.
- */
-const MAX_SILENCE_MS = 15_000
+/** Empty batches show that the member is current, and keep proxies from closing the response. */
+const HEARTBEAT_MS = 900
 
 /**
  * Streams change events to the browser until the watch closes. Does not reconnect the watch,
@@ -29,22 +27,33 @@ export async function streamChanges(
   const keys = intersect(parseKey(prefix), range)
   if (keys === null) throw new ConsoleError('invalid', 'the prefix is outside the range')
   using watch = await etcd.raw.open('etcdserverpb.Watch/Watch', options)
-  watch.send({ create_request: { ...intervalOf(keys), fragment: true } })
+  const interval = intervalOf(keys)
+  watch.send({ create_request: { ...interval, fragment: true } })
   const created = await watch.next()
   if (created?.canceled)
     throw new ClientError({ code: Code.UNKNOWN, message: created.cancel_reason })
   const batches = new Batches(parseKey(listed))
+  // A watch is silent on a stalled or partitioned member too. Each batch therefore follows a
+  // linearizable read, which only a current member completes.
+  const confirm = () =>
+    etcd.raw.call('etcdserverpb.KV/Range', { key: interval.key, count_only: true }, options)
   let silentMs = 0
+  let isConfirming = false
   const flush = (): void => {
     silentMs = 0
-    response.write(`${JSON.stringify(batches.take())}\n`)
+    isConfirming = false
+    if (!response.writableEnded) response.write(`${JSON.stringify(batches.take())}\n`)
   }
+  await confirm()
   response.writeHead(200, { 'Content-Type': 'application/x-ndjson', 'X-Accel-Buffering': 'no' })
   flush()
   const timer = setInterval(() => {
     silentMs += BATCH_MS
-    const isDue = !batches.isEmpty || silentMs >= MAX_SILENCE_MS
-    if (isDue && !response.writableNeedDrain) flush()
+    const isDue = !batches.isEmpty || silentMs >= HEARTBEAT_MS
+    if (!isDue || isConfirming || response.writableNeedDrain) return
+    isConfirming = true
+    // The browser opens a new watch, and receives the error if it persists.
+    confirm().then(flush, () => response.end())
   }, BATCH_MS)
   try {
     for (let next = await watch.next(); next !== null && !next.canceled; next = await watch.next())

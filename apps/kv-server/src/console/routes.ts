@@ -88,9 +88,9 @@ export function consoleRoutes({ etcd, connect, maxRequestBytes, clients, user }:
   }
 
   async function explainStartup(error: unknown): Promise<never> {
-    const { reason, message } = toFailure(error)
+    const { reason, message, outcome } = toFailure(error)
     if (reason !== 'unavailable' || !(await isStarting(etcd))) throw error
-    throw new ConsoleError(reason, `This member ${IS_STARTING} (${message}).`)
+    throw new ConsoleError(reason, `This member ${IS_STARTING}. ${message}`, outcome)
   }
 
   async function serve(path: string, request: Request, response: Response): Promise<void> {

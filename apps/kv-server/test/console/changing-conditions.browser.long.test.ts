@@ -3,16 +3,18 @@ import { type EtcdClient, etcdClient } from '@coracle/etcd-client'
 import { database, table } from '@coracle/tables'
 import { concurrently, until } from '@coracle/tooling-test-support'
 import type { Page, Route } from 'playwright-core'
-import { beforeAll, expect } from 'vitest'
-import { startCluster } from '../support/members.ts'
+import { beforeAll, expect, onTestFinished } from 'vitest'
+import { startCluster, type TestMember } from '../support/members.ts'
 import { confirm, follow, press, sees, signIn, test, useBrowser } from './pages.ts'
 
 const { open, openToEdit } = useBrowser()
 let etcd: EtcdClient
 let url: string
+let member: TestMember
 beforeAll(async () => {
   const cluster = await startCluster({ size: 1 })
-  const endpoints = cluster.members[0]!.address
+  member = cluster.members[0]!
+  const endpoints = member.address
   etcd = etcdClient({ endpoints })
   url = `http://${endpoints}/console/`
   return () => Promise.all([etcd.close(), cluster[Symbol.asyncDispose]()])
@@ -107,6 +109,62 @@ test.each([
     expect((await etcd.get(`slow/${name}`))?.text).toBe('draft')
   },
 )
+
+test('a save that succeeds after its editor was closed does not change the page', async () => {
+  const page = await openToEdit(`${url}#/keys?prefix=late`)
+  await press(page, 'New key')
+  const save = await saveSlowly(page)
+  await press(page, 'Close')
+  await follow(page, 'Leases')
+  await save.continue()
+  await page.getByLabel('New value').waitFor({ state: 'detached' })
+  expect(page.url()).toBe(`${url}#/leases`)
+  expect(await etcd.get('late')).not.toBeNull()
+})
+
+test('only a failed write reports an outcome', async () => {
+  const page = await openToEdit(`${url}#/leases?id=wrong`)
+  await sees(page, /hexadecimal digits\.$/)
+  await page.route('**/api/backup', (route) => route.abort())
+  await follow(page, 'Cluster')
+  await press(page, 'Backup')
+  await press(page, 'Download')
+  await sees(page, /^The server is not responding\.\s*$/)
+  await press(page, 'Cancel')
+
+  await etcd.put('contended', '')
+  await page.goto(`${url}#/keys?key=contended`)
+  await press(page, 'Edit')
+  await etcd.put('contended', 'theirs')
+  await page.route('**/api/get', (route) => route.abort())
+  await press(page, 'Save')
+  await sees(page, 'The key has changed since you read it. Nothing was written.')
+})
+
+test('a deletion is listed and restored under a prefix of complete characters', async () => {
+  for (const key of ['/u/日', '/u/本']) await etcd.put(key, '')
+  await etcd.delete({ prefix: '/u/' })
+  const page = await openToEdit(`${url}#/keys?prefix=/u/&tab=deleted`)
+  await sees(page, /^\/u\/…$/)
+  await press(page, 'Restore')
+  await confirm(page, 'Restore 2 keys')
+  expect((await etcd.range({ prefix: '/u/' })).count).toBe(2)
+})
+
+test('the Live badge is off while the member is stalled', async () => {
+  await etcd.put('stalled', 'first value')
+  const page = await open(`${url}#/keys?key=stalled`)
+  await sees(page, 'first value')
+  await liveBadge(page).waitFor()
+  member.pause()
+  onTestFinished(() => member.resume())
+  await sees(page, /This may be out of date|Disconnected/)
+  await liveBadge(page).waitFor({ state: 'detached' })
+  member.resume()
+  await etcd.put('stalled', 'second value')
+  await sees(page, 'second value')
+  await liveBadge(page).waitFor()
+})
 
 test('a database without metadata becomes editable by following the advice', async () => {
   const db = database(etcd, { prefix: 'script/', tables: { notes: table() } })

@@ -189,7 +189,9 @@ describe('the console', () => {
     return expectCheap(async () => {
       const answer = await postToConsole(name, body, token)
       expect(answer.status).toBe(400)
-      expect(answer.body).toMatch(/"The request is (not valid: .{1,200}|too large)\. Nothing was/)
+      expect(answer.body).toMatch(
+        /"The request is (not valid: .{1,200}|too large)\..*"not-applied"/,
+      )
     })
   }
 

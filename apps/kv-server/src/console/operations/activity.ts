@@ -3,11 +3,13 @@ import type { Activity, Load, RequestOf } from '@coracle/console/api'
 import { type Int64, toSafeInteger } from '@coracle/etcd-protocol'
 import type { ActivityInterval, ActivityResponse } from '@coracle/etcd-protocol/wire'
 import { hexId } from '../../base/text/ids.ts'
-import { findChild, parseKey, formatKey } from './key-text.ts'
+import { findChild, formatKey, formatStart, parseKey } from './key-text.ts'
 import type { Caller } from './operation.ts'
 import { MEMBER_TIMEOUT_MS } from './reports.ts'
 
 const TOP = 8
+/** Members truncate the keys in their statistics to this length. */
+const RECORDED_KEY_BYTES = 200
 
 /**
  * Fetches statistics from this member and its peers. A peer's report is null if the request fails.
@@ -42,7 +44,7 @@ export async function activity(_request: object, caller: Caller): Promise<Activi
       member,
       client,
       method,
-      key: formatKey(key),
+      key: formatRecorded(key),
       ms: toSafeInteger(micros) / 1_000,
       ageMs: toSafeInteger(age_ms),
     })),
@@ -107,11 +109,15 @@ function toSeries(reports: readonly ActivityResponse[], intervalMs: number): Act
   }
 }
 
+function formatRecorded(key: Uint8Array): string {
+  return key.length < RECORDED_KEY_BYTES ? formatKey(key) : formatStart(key)
+}
+
 function toLoads({ loads, window_ms }: ActivityResponse): Load[] {
   const rate = (count: Int64): number => (1_000 * toSafeInteger(count)) / window_ms
   return loads.map(({ client, prefix, reads, writes, written_bytes }) => ({
     client,
-    prefix: formatKey(prefix),
+    prefix: formatRecorded(prefix),
     reads: rate(reads),
     writes: rate(writes),
     writtenBytes: rate(written_bytes),

@@ -55,8 +55,7 @@ export function clusterOperations(
       if ((await moving.catch(nullIfUnsupported)) !== null) return null
       const facts = await pollEtcd(caller)
       const endpoint = facts.members.find((member) => member === findLeader(facts))?.endpoint
-      if (endpoint === undefined)
-        throw new ConsoleError('conflict', 'The leader is unreachable. Nothing was changed.')
+      if (endpoint === undefined) throw new ConsoleError('conflict', 'The leader is unreachable.')
       await clients?.at(endpoint).moveLeader(target, options)
       return null
     },

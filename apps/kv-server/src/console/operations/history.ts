@@ -1,11 +1,11 @@
 /** Operations for browsing key history and restoring deleted keys. */
-import type { Deletion, History, RequestOf, Version } from '@coracle/console/api'
+import type { Deletion, Failure, History, RequestOf, Version } from '@coracle/console/api'
 import type { Pair } from '@coracle/etcd-client'
+import { hasMessage } from '@coracle/etcd-client/internal'
 import { toSafeInteger } from '@coracle/etcd-protocol'
-import { compacted } from '@coracle/etcd-protocol/errors'
 import { formatCount } from '../../base/text/units.ts'
 import { ConsoleError, toFailure, nullIfUnsupported } from './failure.ts'
-import { parseKey, formatKey } from './key-text.ts'
+import { formatKey, formatStart, parseKey } from './key-text.ts'
 import { type Caller, type Handlers, PREVIEW_KEYS, SCAN_TIMEOUT_MS } from './operation.ts'
 
 const PAGE = 30
@@ -15,6 +15,10 @@ const RESTORE_BATCH = 64
 const MAX_DELETIONS = 1_000
 /** Less than `MAX_DELETIONS`, so that the listed deletions can be restored although more follow. */
 const LISTED_DELETIONS = 500
+const RESTORE_ADVICE: Partial<Record<Failure['reason'], string>> = {
+  denied: '; choose a prefix that you may write',
+  unavailable: '; retry to restore the rest',
+}
 
 /** The keys under a prefix at a revision. */
 interface Source {
@@ -63,28 +67,29 @@ export const HISTORY_OPERATIONS: Handlers<'history' | 'deletions' | 'previewRest
      */
     async restore(request, caller) {
       const { etcd, options } = caller
-      const sources = await listSources(request, caller)
       let restored = 0
+      let outcome: Failure['outcome'] = 'not-applied'
       const create = async ({ key, value }: Pair): Promise<void> => {
-        const { succeeded } = await etcd.txn(
-          { compare: [{ key, version: 0 }], success: [{ put: key, value }] },
-          options,
-        )
+        const { succeeded } = await etcd
+          .txn({ compare: [{ key, version: 0 }], success: [{ put: key, value }] }, options)
+          .catch((error: unknown) => {
+            if (toFailure(error).outcome === 'unknown') outcome = 'unknown'
+            throw error
+          })
         restored += Number(succeeded)
       }
       try {
-        for (const source of sources)
+        for (const source of await listSources(request, caller))
           for await (const pairs of readDeleted(source, false, caller))
             for (const result of await Promise.allSettled(pairs.map(create)))
               if (result.status === 'rejected') throw result.reason
         return null
       } catch (error) {
         const { reason, message } = toFailure(error)
-        const advice =
-          reason === 'denied' ? 'choose a prefix that you may write' : 'retry to restore the rest'
         throw new ConsoleError(
           reason,
-          `${message.replace(/\.$/, '')}. ${formatCount(restored)} keys were restored; ${advice}.`,
+          `${message} ${formatCount(restored)} ${restored === 1 ? 'key was' : 'keys were'} restored${RESTORE_ADVICE[reason] ?? ''}.`,
+          outcome,
         )
       }
     },
@@ -95,16 +100,20 @@ async function listDeletions(
   limit: number,
   { etcd, options }: Caller,
 ): Promise<Deletion[]> {
+  const listed = parseKey(prefix)
   const { deletions } = await etcd.raw.call(
     'coracle.Inspection/Deletions',
-    { prefix: parseKey(prefix), limit },
+    { prefix: listed, limit },
     { ...options, timeoutMs: SCAN_TIMEOUT_MS },
   )
-  return deletions.map((each) => ({
-    revision: toSafeInteger(each.revision),
-    count: toSafeInteger(each.keys),
-    prefix: formatKey(each.prefix),
-  }))
+  return deletions.map((each) => {
+    const count = toSafeInteger(each.keys)
+    return {
+      revision: toSafeInteger(each.revision),
+      count,
+      prefix: count > 1 ? formatStart(each.prefix, listed.length) : formatKey(each.prefix),
+    }
+  })
 }
 
 /** No single revision has the last value of every deleted key, so each deletion is a source. */
@@ -121,7 +130,7 @@ async function listSources(
   if (newer.length === MAX_DELETIONS)
     throw new ConsoleError(
       'conflict',
-      'Too many keys were deleted in the meantime. Nothing was written. Choose a longer prefix.',
+      'Too many keys were deleted in the meantime. Choose a longer prefix.',
     )
   return newer
     .filter((each) => each.revision <= until)
@@ -197,7 +206,7 @@ async function scanVersions(
       revision = pair.modRevision - 1
     }
   } catch (error) {
-    if (toFailure(error).message !== compacted.message) throw error
+    if (!hasMessage(error, /revision has been compacted$/)) throw error
   }
   return versions
 }

@@ -66,6 +66,6 @@ async function guarded(
   { guard, write, conflict }: { guard: Condition; write: Operation; conflict: string },
 ): Promise<null> {
   const { succeeded } = await etcd.txn({ compare: [guard], success: [write] }, options)
-  if (!succeeded) throw new ConsoleError('conflict', `${conflict} Nothing was written.`)
+  if (!succeeded) throw new ConsoleError('conflict', conflict)
   return null
 }

@@ -2,7 +2,7 @@
 import { setImmediate } from 'node:timers/promises'
 import type { Id, Lease, Lock } from '@coracle/console/api'
 import type { LeaseInfo } from '@coracle/etcd-client'
-import { parseKey, formatKey } from './key-text.ts'
+import { formatKey, formatStart, parseKey } from './key-text.ts'
 import type { Caller, Handlers } from './operation.ts'
 
 const PAGE = 50
@@ -125,7 +125,10 @@ async function fetchLock(name: string, { etcd, options }: Caller): Promise<Lock>
   )
   const queue = pairs.map(({ key, value, lease, createRevision }) => ({
     key: formatKey(key),
-    value: formatKey(value.subarray(0, VALUE_SHOWN_BYTES)),
+    value:
+      value.length > VALUE_SHOWN_BYTES
+        ? `${formatStart(value.subarray(0, VALUE_SHOWN_BYTES))}…`
+        : formatKey(value),
     lease: formatLeaseId(lease),
     revision: createRevision,
   }))

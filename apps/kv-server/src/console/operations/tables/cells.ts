@@ -4,6 +4,8 @@ import type { Cell } from '@coracle/console/api'
 const MAX_FIELDS = 100
 const MAX_LENGTH = 200
 const TOKEN = /"[^"\\]*(?:\\.[^"\\]*)*"|[{}[\],:]/g
+/** Matches the first half of a surrogate pair, escaped or not, and an incomplete `\u` escape. */
+const PARTIAL_CHARACTER = /(?:[\ud800-\udbff]|\\ud[89ab]..)?(?:\\(?:u[\da-f]{0,3})?)?$/i
 
 /**
  * Splits a JSON document into table cells and truncates long text. The input must be valid JSON.
@@ -34,5 +36,7 @@ export function splitFields(json: string): Cell[] {
 }
 
 export function shorten(text: string): string {
-  return text.length > MAX_LENGTH ? `${text.slice(0, MAX_LENGTH)}…` : text
+  return text.length > MAX_LENGTH
+    ? `${text.slice(0, MAX_LENGTH).replace(PARTIAL_CHARACTER, '')}…`
+    : text
 }

@@ -1,8 +1,8 @@
 /** Modifies rows and jobs using `@coracle/tables` transactions. */
-import type { EtcdClient } from '@coracle/etcd-client'
+import { ClientError, type EtcdClient } from '@coracle/etcd-client'
 import { type Key as RowKey, TablesError } from '@coracle/tables'
 import { changeJobs, ConflictError, fetchDeadIds, writeRow } from '@coracle/tables/internal'
-import { ConsoleError } from '../failure.ts'
+import { ConsoleError, toFailure } from '../failure.ts'
 import { formatKey, parseKey } from '../key-text.ts'
 import type { Caller, Handlers } from '../operation.ts'
 import { openReader } from './databases.ts'
@@ -23,27 +23,27 @@ export function tableChanges(
     action: (etcd: EtcdClient, prefix: string) => Promise<Result>,
   ): Promise<Result> {
     await using etcd = connect(options.metadata ?? {})
-    return await action(etcd, parseKey(database).toString())
+    return await action(etcd, parseKey(database).toString()).catch(explain)
   }
   return {
     async putRow({ database, key, value, ...edit }, caller) {
       const bytes = value === null ? null : Buffer.from(value, 'base64')
       await change(database, caller, (etcd, prefix) =>
         writeRow(etcd, prefix, { ...edit, key: JSON.parse(key) as RowKey, value: bytes }),
-      ).catch(explain)
+      )
       return null
     },
     async changeDeadJob({ database, queue, ...job }, caller) {
       const changed = await change(database, caller, (etcd, prefix) =>
         changeJobs(etcd, prefix, queue, [job]),
-      ).catch(explain)
+      )
       return checkChanged(changed, 'The job was already retried or discarded.')
     },
     async cancelJob({ database, queue, id, dueAt, group }, caller) {
       const job = { verb: 'cancel', id, dueAt, ...(group !== undefined && { group }) } as const
       const changed = await change(database, caller, (etcd, prefix) =>
         changeJobs(etcd, prefix, queue, [job]),
-      ).catch(explain)
+      )
       return checkChanged(changed, 'The job was already started or discarded.')
     },
     async changeDeadJobs({ database, queue, verb, revision, after }, caller) {
@@ -57,24 +57,28 @@ export function tableChanges(
 }
 
 function checkChanged(count: number, conflict: string): null {
-  if (count === 0) throw new ConsoleError('conflict', `${conflict} Nothing was written.`)
+  if (count === 0) throw new ConsoleError('conflict', conflict)
   return null
 }
 
-/** Rethrows a transaction error with a message that states whether anything was written. */
+/** Rethrows a transaction error with its outcome. */
 function explain(error: unknown): never {
-  if (error instanceof TablesError && error.code === 'OUTCOME_UNKNOWN')
-    throw new ConsoleError('unavailable', 'The cluster has not confirmed the change.')
+  if (error instanceof TablesError && error.code === 'OUTCOME_UNKNOWN') {
+    const cause = error.cause instanceof ClientError ? toFailure(error.cause).message : ''
+    throw new ConsoleError(
+      'unavailable',
+      `The cluster has not confirmed the change. ${cause}`.trim(),
+      'unknown',
+    )
+  }
+  if (error instanceof TablesError && error.code === 'TIMEOUT')
+    throw new ConsoleError('unavailable', 'The cluster did not respond in time.')
   const isPermanentError = [ConflictError, TablesError, TypeError, RangeError].some(
     (type) => error instanceof type,
   )
   if (!isPermanentError) throw error
-  const sentence = (error as Error).message.replace(
-    /^(?:the|a) /,
-    (word) => word.charAt(0).toUpperCase() + word.slice(1),
-  )
   throw new ConsoleError(
     error instanceof ConflictError ? 'conflict' : 'invalid',
-    `${sentence}. Nothing was written.`,
+    (error as Error).message,
   )
 }
