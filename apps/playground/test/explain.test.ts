@@ -25,7 +25,7 @@ test.each([
   ],
   [
     'advance*20,partition S1 S2 | S3 S4 S5',
-    `S1 cannot commit: it needs 3 of the voters ${ALL}, but S3, S4 and S5 are partitioned`,
+    `S1 cannot commit new entries: it needs 3 of the voters ${ALL}, but S3, S4 and S5 are partitioned`,
   ],
   ['crash S3,advance*60', `No leader can be elected. S1 needs ${FIRST}, but S3 is down`],
   ['crash S3,advance*60,restart S3', ''],
@@ -33,7 +33,7 @@ test.each([
   ['advance*10,drop S2 S1 append-entries-reply,advance,crash S5', ''],
   [
     'advance*9,crash S3,advance*60',
-    `S1 cannot commit: it needs ${FIRST}, but S3 is down. No other leader can be elected`,
+    `S1 cannot commit new entries: it needs ${FIRST}, but S3 is down. No other leader can be elected`,
   ],
   [
     'advance*20,stranger S6,change S1 add-learner S6,advance*9,crash S1,crash S2,crash S3,crash S4,crash S5',
@@ -51,7 +51,7 @@ test.each([
 test('names the half of a joint membership that has no majority', () => {
   const timeline = open('#story=joint-needs-both')
   expect(explainQuorum(timeline.frame(timeline.story.chapters[2]!.end))).toEqual([
-    'S1 cannot commit: it needs 2 of the old voters S1 S2 S3, but S2 and S3 are partitioned',
+    'S1 cannot commit new entries: it needs 2 of the old voters S1 S2 S3, but S2 and S3 are partitioned',
   ])
 })
 
@@ -68,11 +68,18 @@ test.each([
   ['advance*20,remove S1 S1,advance*4,forward S2 x=1,advance*1', /transferring leadership$/],
   ['advance*20,partition S1 | S2 S3 S4 S5,propose S1 x=1,advance*60', /^x=1 was lost: a later/],
   ['advance*31,partition S1 | S2 S3 S4 S5,advance*35,propose S1 x=1', /^x=1 was lost: a later/],
-  ['advance*20,stranger S6,campaign S6', /^S6 cannot campaign: it is not a voter$/],
+  ['advance*20,stranger S6,campaign S6', /^S6 could not campaign: it was not a voter$/],
   ['advance*20,campaign S3,advance*30', /^S1, S2, S4 and S5 rejected .* the leader is alive$/],
-  ['advance*20,crash S3,propose S1 x=1,advance*3,restart S3,campaign S3', /have a newer log$/],
   ['advance*20,remove S1 S2', /^S1 removes S2 once a majority/],
   ['advance*20,remove S1 S2,advance*9', /^$/],
+  [
+    'advance*20,crash S3,propose S1 x=1,advance*3,restart S3,campaign S3,advance*60',
+    /^S3 could not win: it needed .* had a newer log$/,
+  ],
+  [
+    'advance*20,crash S4,crash S5,remove S1 S2,advance,remove S1 S3,advance*45',
+    /^The removal of S2 and the removal of S3 were rejected: [^(]* without S4, S5, [^:]*$/,
+  ],
   ['advance*20,remove S1 S2,crash S1', /^The removal of S2 was lost: S1 crashed$/],
 ])('after %s, the failures match %s', (actions, text) => {
   expect(explainFailures(open(`#moves=${actions}`).frames).join('. ')).toMatch(text)

@@ -2,7 +2,7 @@
 import type { Entry, Propose } from '@coracle/raft-core'
 import { leaderOf } from '../run/moves.ts'
 import { type Frame, nodeOf } from '../run/story.ts'
-import { type Clause, describeReason, labelOfEntry, mergeClauses } from './labels.ts'
+import { type Clause, describeReason, labelOfEntry, mergeClauses, toPastTense } from './labels.ts'
 import { explainDefeat } from './quorum.ts'
 
 /** The moves that only let time pass. */
@@ -19,7 +19,9 @@ export function explainFailures(past: readonly Frame[]): string[] {
       (member) => `${id} removes ${member} once a majority of the other voters responds`,
     ),
   )
-  const failures = frames.flatMap((frame, at) => failuresOf(frame, past[start + at - 1] ?? frame))
+  const failures = toSentences(
+    frames.flatMap((frame, at) => clausesOf(frame, past[start + at - 1] ?? frame)),
+  )
   return [...new Set([...failures, ...explainCampaign(frames), ...checks])]
 }
 
@@ -29,14 +31,25 @@ function hasNewLeader(frame: Frame, before: Frame): boolean {
 
 /** Returns a sentence for each proposal or membership change that failed in one step. */
 export function failuresOf(frame: Frame, before: Frame): string[] {
+  return toSentences(clausesOf(frame, before))
+}
+
+function toSentences(clauses: readonly Clause[]): string[] {
+  return mergeClauses(clauses).map((sentence) => sentence.replace(/^the /, 'The '))
+}
+
+function clausesOf(frame: Frame, before: Frame): Clause[] {
   const [name, id = '', command = ''] = frame.move.split(' ')
   const clauses = frame.events.flatMap((event): Clause[] => {
     if (event.type === 'request-refused') {
       if (name === 'forward') return [[command, `was rejected: ${id} has no leader to forward to`]]
       if (name === 'propose') return [[command, describeRejection(id, frame, before)]]
-      // The playground has no `force` option.
-      const why = event.why.replace(/^.*?: /, '').replace(/, or pass .*/, '')
-      return [['The membership change', `was rejected: ${why}`]]
+      const member = /refused to remove (\S+):/.exec(event.why)?.[1]
+      // Without the list of voters, several rejections merge. The playground has no `force` option.
+      const why = event.why.replaceAll(/^.*?: | \(.*?\)|, or pass .*/g, '')
+      return [
+        [member ? `the removal of ${member}` : 'the membership change', `was rejected: ${why}`],
+      ]
     }
     if ('node' in event || event.message.type !== 'propose') return []
     const { message } = event
@@ -49,13 +62,13 @@ export function failuresOf(frame: Frame, before: Frame): string[] {
   for (const node of before.nodes)
     if (nodeOf(frame, node.id)?.role === 'down')
       for (const member of node.removing)
-        clauses.push([`The removal of ${member}`, `was lost: ${node.id} crashed`])
+        clauses.push([`the removal of ${member}`, `was lost: ${node.id} crashed`])
   for (const entry of lostEntries(frame, before))
     clauses.push([
-      entry.type === 'command' ? labelOfEntry(entry) : 'The membership change',
+      entry.type === 'command' ? labelOfEntry(entry) : 'the membership change',
       'was lost: a later leader was elected without that entry',
     ])
-  return mergeClauses(clauses)
+  return clauses
 }
 
 function isRejected({ from, id }: Propose, { inFlight }: Frame): boolean {
@@ -104,7 +117,8 @@ function explainCampaign([first, ...later]: readonly Frame[]): string[] {
   const node = first && nodeOf(first, id)
   if (name !== 'campaign' || first === undefined || node === undefined) return []
   const defeat = explainDefeat(node, first)
-  if (defeat !== null) return [defeat]
+  // The text stays in view after the logs have changed.
+  if (defeat !== null) return [toPastTense(defeat)]
   // Whether a voter still trusts its leader or has voted shows only in its response.
   const rejections = (later[0]?.events ?? []).flatMap((event): Clause[] =>
     (event.type === 'vote-refused' && event.candidate === id) ||

@@ -14,6 +14,19 @@ const REASONS: Readonly<Record<string, string>> = {
 
 const LIST = new Intl.ListFormat('en-GB')
 const PLURALS: Readonly<Record<string, string>> = { is: 'are', was: 'were', has: 'have' }
+const PAST: Readonly<Record<string, string>> = {
+  cannot: 'could not',
+  needs: 'needed',
+  learns: 'learned',
+  is: 'was',
+  are: 'were',
+  has: 'had',
+  have: 'had',
+}
+
+export function toPastTense(sentence: string): string {
+  return sentence.replaceAll(/\w+/g, (word) => PAST[word] ?? word)
+}
 
 export function describeReason(why: string): string {
   return REASONS[why] ?? why

@@ -18,7 +18,9 @@ export function explainQuorum(frame: Frame): string[] {
   const candidates = frame.nodes.filter(mayCampaign)
   const shortfalls = candidates.flatMap((node) => shortfallOf(node, frame) ?? [])
   const leaders = shortfalls.filter(({ id }) => nodeOf(frame, id)?.role === 'leader')
-  const stuck = leaders.map((leader) => `${leader.id} cannot commit: it ${describe(leader)}`)
+  const stuck = leaders.map(
+    (leader) => `${leader.id} cannot commit new entries: it ${describe(leader)}`,
+  )
   if (shortfalls.length < candidates.length || frame.inFlight.some((m) => mayUnblock(m, frame)))
     return stuck
   // Nodes can differ in their membership. For each quorum, the node that comes closest stands for all.

@@ -128,7 +128,9 @@ const COMMANDS: Readonly<Record<string, Command>> = {
   },
 
   remove(run, [id = '', member = '']) {
-    run.cluster.node(id).remove(member, (why) => run.refuse(`${id} refused the change: ${why}`))
+    run.cluster
+      .node(id)
+      .remove(member, (why) => run.refuse(`${id} refused to remove ${member}: ${why}`))
   },
 
   forget(run, [id = '']) {
