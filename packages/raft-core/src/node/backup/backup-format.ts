@@ -66,7 +66,7 @@ function positionIn(header: Reader): Position {
 
 function corrupt(options?: ErrorOptions): RangeError {
   return new RangeError(
-    'the backup is corrupt or incomplete; nothing was restored: retry with an intact backup and, for a single node, a new storage',
+    'the backup is corrupt or incomplete; nothing was restored: retry with an intact backup and a new storage',
     options,
   )
 }
