@@ -30,6 +30,8 @@ const name = text(MAX_NAME_LENGTH)
 const range = z.optional(object({ from: z.optional(key), to: z.optional(key) }))
 const nothing = object({})
 const flag = z.boolean('must be true or false')
+/** Requires a quorum, so that the result cannot come from a partitioned member. Default false. */
+const isLinearizable = z.optional(flag)
 const NAME = 'must be the name of a table, an index or a queue'
 const word = name.check(z.regex(/^[\w-]+$/, NAME))
 const database = key.check(z.endsWith('/', 'must end with a slash'))
@@ -58,14 +60,14 @@ export const REQUESTS = {
    */
   backup: nothing,
 
-  children: object({ prefix: key, from: key, range }),
+  children: object({ prefix: key, from: key, range, isLinearizable }),
   /**
    * Streams the keys that change under `prefix`. Change details are sent only for keys under
    * `listed`, so that writes elsewhere cannot fill up the list of recent changes.
    */
   changes: object({ prefix: key, range, listed: key }),
   /** A `revision` of 0 reads the latest value. */
-  get: object({ key, revision: integer }),
+  get: object({ key, revision: integer, isLinearizable }),
   /** Fails with `conflict` unless the key is still at `modRevision`, which is 0 for a new key. */
   put: object({ key, value: base64, modRevision: integer }),
   delete: object({ key, modRevision: integer }),

@@ -5,11 +5,13 @@ import {
   type Query,
   type QueryOptions,
   reportChanges,
+  reportWatching,
 } from '../src/data/keep-current.ts'
 
 beforeEach(() => {
   vi.useFakeTimers()
   vi.stubGlobal('document', { hidden: false })
+  reportWatching(true)
   return () => void vi.useRealTimers().unstubAllGlobals()
 })
 
@@ -28,7 +30,7 @@ async function readsOf(options: QueryOptions, changed = 'a/b'): Promise<number> 
 test.each<[QueryOptions, number]>([
   [{ below: 'a/' }, 7],
   [{ everyMs: 1_000 }, 7],
-  [{ everyMs: 1_000, isCheap: true }, 22],
+  [{ everyMs: 1_000, isCheap: true }, 20],
   [{ below: 'b/' }, 1],
 ])('a slow query with options %j is fetched %i times per minute', async (options, reads) => {
   expect(await readsOf(options)).toBe(reads)
@@ -117,4 +119,38 @@ test('a poll that waits two seconds for an unresponsive peer is not late', async
   onTestFinished(keepCurrent(read, { everyMs: 1_500, isCheap: true }, (query) => shown.push(query)))
   await vi.advanceTimersByTimeAsync(20_000)
   expect(new Set(shown.map(({ isLate }) => isLate))).toEqual(new Set([false]))
+})
+
+test('a result from before the watch is outdated until it is refetched', async () => {
+  reportWatching(false)
+  followMember({ below: 'a' })
+  await vi.advanceTimersByTimeAsync(100)
+  reportWatching(true)
+  expect(outdatedQueries.value).toBe(1)
+  await vi.advanceTimersByTimeAsync(100)
+  expect(outdatedQueries.value).toBe(0)
+})
+
+test('a read that waits for a quorum is repeated when the watch falls silent', async () => {
+  const read = vi.fn<() => Promise<number>>().mockReturnValueOnce(new Promise(() => {}))
+  let shown: Query<number> = {}
+  onTestFinished(keepCurrent(read.mockResolvedValue(1), { below: 'a' }, (query) => (shown = query)))
+  reportWatching(false)
+  await vi.advanceTimersByTimeAsync(1)
+  expect(shown.data).toBe(1)
+})
+
+test('a slow query lags during its pause, but is not late', async () => {
+  const shown: Query<number>[] = []
+  const read = () => new Promise<number>((resolve) => setTimeout(resolve, 2_000, 1))
+  onTestFinished(keepCurrent(read, { below: 'a' }, (query) => shown.push(query)))
+  setInterval(() => reportChanges(['a']), 100)
+  await vi.advanceTimersByTimeAsync(15_000)
+  expect(outdatedQueries.value).toBe(1)
+  await vi.advanceTimersByTimeAsync(30_000)
+  expect(new Set(shown.map(({ isLate }) => isLate))).toEqual(new Set([false]))
+})
+
+test('a poll that keeps waiting for an unresponsive peer returns to its interval', async () => {
+  expect(await readsOf({ everyMs: 5_000, isCheap: true })).toBeLessThan(12)
 })

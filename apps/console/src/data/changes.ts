@@ -5,7 +5,7 @@
 import { signal } from '@preact/signals'
 import { useEffect } from 'preact/hooks'
 import type { Change, ChangeBatch, Key, RequestOf } from '../api.ts'
-import { reportChanges } from './keep-current.ts'
+import { reportChanges, reportWatching } from './keep-current.ts'
 import { hasPrefix } from './keys.ts'
 import { RequestError } from './request-error.ts'
 import { isConnected, post } from './request.ts'
@@ -13,6 +13,8 @@ import { login } from './session.ts'
 
 const MAX_CHANGES = 15
 const RETRY_MS = 1_000
+/** Longer, because the audit log records each denied watch. */
+const REJECTED_RETRY_MS = 5_000
 /** The server sends a batch about once per second while its member is current. */
 const SILENCE_MS = 2_500
 /** A watch that is silent for this long is replaced, because its connection may be broken. */
@@ -20,8 +22,6 @@ const REPLACE_MS = 15_000
 
 /** Sorted newest first. A gap is a period in which the prefix was not watched. */
 export const recentChanges = signal<readonly (Change | 'gap')[]>([])
-/** Whether the watch is delivering batches. */
-export const isWatching = signal(false)
 export const isPaused = signal(false)
 
 /** Hidden tabs disconnect, because browsers allow only six connections per host across all tabs. */
@@ -40,7 +40,7 @@ export function useChanges(request: RequestOf<'changes'>): void {
     expectBatch()
     return () => {
       clearInterval(silence)
-      isWatching.value = false
+      reportWatching(false)
     }
   }, [isWanted])
   useEffect(() => {
@@ -49,13 +49,13 @@ export function useChanges(request: RequestOf<'changes'>): void {
     const connect = (prefix: Key): void => {
       follow({ ...request, prefix }, stop.signal).catch((error: unknown) => {
         if (stop.signal.aborted) return
-        const { reason } = RequestError.of(error)
+        const { reason, isTemporary } = RequestError.of(error)
         // A link can lead to permitted keys without limiting the search to them.
         if (reason === 'denied' && !hasPrefix(prefix, request.listed))
           return connect(request.listed)
-        isWatching.value = false
+        reportWatching(false)
         markGap()
-        retry = setTimeout(connect, RETRY_MS, request.prefix)
+        retry = setTimeout(connect, isTemporary ? RETRY_MS : REJECTED_RETRY_MS, request.prefix)
       })
     }
     if (isWanted) connect(request.prefix)
@@ -73,7 +73,7 @@ export function useChanges(request: RequestOf<'changes'>): void {
 function expectBatch(): void {
   clearInterval(silence)
   silence = setInterval(() => {
-    isWatching.value = false
+    reportWatching(false)
     reportChanges(null)
   }, SILENCE_MS)
 }
@@ -99,7 +99,7 @@ async function follow(request: RequestOf<'changes'>, abort: AbortSignal): Promis
       const { keys, changes } = JSON.parse(line) as ChangeBatch
       recentChanges.value = [...changes, ...recentChanges.peek()].slice(0, MAX_CHANGES)
       reportChanges(keys)
-      isWatching.value = true
+      reportWatching(true)
       expectBatch()
     }
   }

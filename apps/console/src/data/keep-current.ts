@@ -39,10 +39,22 @@ const STALL_MS = 1_500
 /** Longer than the 2 s for which a request waits for an unresponsive peer. */
 const LATE_MS = 3_000
 
-/** The number of displayed results that lag behind the watched keys. */
+/** Whether the watch is delivering batches. Keys are then read linearizably. */
+export const isWatching = signal(false)
+/** The number of displayed results that lag behind the watched keys, or predate the watch. */
 export const outdatedQueries = signal(0)
 
-const running = new Set<{ changed(keys: readonly Key[] | null): void; refresh(): void }>()
+const running = new Set<{
+  changed(keys: readonly Key[] | null): void
+  watchChanged(): void
+  refresh(): void
+}>()
+
+export function reportWatching(value: boolean): void {
+  if (value === isWatching.peek()) return
+  isWatching.value = value
+  for (const query of running) query.watchChanged()
+}
 
 /** Invalidates queries affected by the changed keys. Pass null if the keys are unknown. */
 export function reportChanges(keys: readonly Key[] | null): void {
@@ -69,18 +81,26 @@ export function keepCurrent<Data>(
   /** When the next request is due, and when the request in flight was due. */
   let [dueAt, currentDueAt] = [Infinity, Infinity]
   let pausedUntil = 0
+  /** When the request in flight should have completed. */
+  let expectedAt = Infinity
+  /** Whether the displayed result was requested during the current watch. */
+  let isConfirmed = false
   /** The shortest of these is the usual duration. The others may include a stall of the server. */
   let lastDurations = [0, 0, 0]
 
+  const usualMs = (): number => (isCheap ? 0 : Math.min(...lastDurations))
   const setOutdated = (value: boolean): void => {
     outdatedQueries.value = outdatedQueries.peek() + Number(value) - Number(isOutdated)
     isOutdated = value
   }
   const update = (result: Query<Data>): void => {
-    const isLate = performance.now() > Math.min(dueAt, currentDueAt) + LATE_MS
+    const now = performance.now()
+    // A slow query lags during its pause, but only an unusual wait for the server makes it late.
+    const lags = now > Math.min(dueAt, currentDueAt) + LATE_MS || !isConfirmed || !!result.error
+    setOutdated(below !== undefined && result.data !== undefined && lags)
+    const isLate = now > expectedAt + LATE_MS
     if (result === shown && isLate === (shown.isLate ?? false)) return
     shown = { ...result, isLate }
-    setOutdated(below !== undefined && shown.data !== undefined && (isLate || !!shown.error))
     show(shown)
   }
   const start = (): void => {
@@ -90,17 +110,20 @@ export function keepCurrent<Data>(
     const startedAt = performance.now()
     currentDueAt = Math.min(dueAt, currentDueAt, startedAt)
     dueAt = Infinity
+    expectedAt = Math.min(expectedAt, startedAt + usualMs())
     const finish = (result: Query<Data>): void => {
       if (abort.aborted) return
       const now = performance.now()
       const mustRetry = result.error?.isTemporary
       if (!mustRetry) lastDurations = [...lastDurations.slice(1), now - startedAt]
-      const usualMs = isCheap ? 0 : Math.min(...lastDurations)
       // A member that resumes responds before it has caught up, so the next few polls follow quickly.
-      const hasStalled = everyMs < Infinity && Math.max(...lastDurations) > usualMs + STALL_MS
+      const spreadMs = Math.max(...lastDurations) - Math.min(...lastDurations)
+      const hasStalled = everyMs < Infinity && spreadMs > STALL_MS
       current = null
       currentDueAt = Infinity
-      pausedUntil = now + (mustRetry ? RETRY_MS : Math.max(MIN_PAUSE_MS, PAUSE_FACTOR * usualMs))
+      expectedAt = Infinity
+      isConfirmed = isWatching.peek()
+      pausedUntil = now + (mustRetry ? RETRY_MS : Math.max(MIN_PAUSE_MS, PAUSE_FACTOR * usualMs()))
       dueAt = Math.min(dueAt, mustRetry || hasStalled ? pausedUntil : now + everyMs)
       update(result)
     }
@@ -123,6 +146,13 @@ export function keepCurrent<Data>(
     changed(keys: readonly Key[] | null) {
       if (below !== undefined && (keys?.some((key) => hasPrefix(key, below)) ?? true))
         dueAt = Math.min(dueAt, performance.now())
+    },
+    watchChanged() {
+      if (below === undefined) return
+      isConfirmed = false
+      // A request in flight has the wrong consistency: it may be stale, or wait for a lost quorum.
+      if (current !== null || isWatching.peek()) start()
+      update(shown)
     },
   }
   if (below !== undefined || everyMs < Infinity) running.add(query)

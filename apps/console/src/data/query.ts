@@ -1,7 +1,7 @@
 /** Fetches data from the server and keeps it up to date. */
 import { useEffect, useState } from 'preact/hooks'
 import type { Operation, RequestOf, ResponseOf } from '../api.ts'
-import { keepCurrent, type Query, type QueryOptions } from './keep-current.ts'
+import { isWatching, keepCurrent, type Query, type QueryOptions } from './keep-current.ts'
 import { request } from './request.ts'
 import { login } from './session.ts'
 
@@ -15,7 +15,11 @@ export function useQuery<Name extends Operation>(
   useEffect(
     () =>
       keepCurrent(
-        (signal) => request(name, body, signal),
+        (signal) => {
+          // The server can send each read to another member than the watch.
+          const isLinearizable = options.below !== undefined && isWatching.peek()
+          return request(name, isLinearizable ? { ...body, isLinearizable } : body, signal)
+        },
         options,
         (query) => setState({ ...query, id }),
       ),

@@ -1,6 +1,6 @@
 import { useEffect, useRef } from 'preact/hooks'
-import { isPaused, isWatching, useChanges } from '../data/changes.ts'
-import { outdatedQueries } from '../data/keep-current.ts'
+import { isPaused, useChanges } from '../data/changes.ts'
+import { isWatching, outdatedQueries } from '../data/keep-current.ts'
 import { hrefOf, route, shownRange, typedRoute, typeRoute } from '../data/route.ts'
 import { WriteButton } from '../parts/dialog.tsx'
 import { Icon } from '../parts/icon.tsx'

@@ -1,6 +1,7 @@
 import type { Change, Deletion, Deletions, Key } from '../api.ts'
-import { isWatching, recentChanges } from '../data/changes.ts'
+import { recentChanges } from '../data/changes.ts'
 import { counted, number } from '../data/format.ts'
+import { isWatching } from '../data/keep-current.ts'
 import { useQuery } from '../data/query.ts'
 import { hrefOf, keysHref, route } from '../data/route.ts'
 import { WriteButton } from '../parts/dialog.tsx'

@@ -402,4 +402,10 @@ test('a member reports quorum loss and still lists its keys', async () => {
     'needs 2 of its 3 voting members',
   )
   expect(await callApi('get', { key: 'last', revision: 0 })).toMatchObject({ value: 'dg==' })
+  const linearizable = await Promise.allSettled([
+    callApi('get', { key: 'last', revision: 0, isLinearizable: true }),
+    callApi('children', { prefix: '', from: '', isLinearizable: true }),
+  ])
+  for (const result of linearizable)
+    expect(result).toMatchObject({ reason: { message: expect.stringContaining('"unavailable"') } })
 })

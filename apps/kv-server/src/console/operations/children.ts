@@ -19,14 +19,14 @@ export async function children(
   { etcd, options }: Caller,
 ): Promise<Children> {
   const prefix = parseKey(request.prefix)
-  const local = { ...options, serializable: true }
+  const reading = { ...options, serializable: !request.isLinearizable }
   const deadline = performance.now() + PAGE_MS
   const found: { key: string; count: number | null }[] = []
   let from: Uint8Array = parseKey(request.from)
   for (let limit = PAGE_CHILDREN; ;) {
     const rest = intersect(prefix, request.range, from)
     if (rest === null) return { children: found, next: null }
-    const { pairs, count } = await etcd.range(rest, { ...local, keysOnly: true, limit })
+    const { pairs, count } = await etcd.range(rest, { ...reading, keysOnly: true, limit })
     const known = found.length
     for (const { key } of pairs) {
       const { name, isPrefix } = findChild(prefix, key)
@@ -44,7 +44,7 @@ export async function children(
     // count with a separate request.
     const ofLast = last && intersect(parseKey(last.key), request.range)
     if (left > 0 && ofLast && last.count) {
-      const total = await etcd.range(ofLast, { ...local, countOnly: true })
+      const total = await etcd.range(ofLast, { ...reading, countOnly: true })
       left -= total.count - last.count
       last.count = total.count
     }

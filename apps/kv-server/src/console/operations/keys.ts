@@ -1,5 +1,5 @@
 /**
- * Console operations on keys. Reads need no quorum. Writes use compare-and-swap, so they fail if
+ * Console operations on keys. By default, reads need no quorum. Writes use compare-and-swap, so they fail if
  * the key changed after it was read.
  */
 import type { Condition, Operation } from '@coracle/etcd-client'
@@ -15,8 +15,9 @@ export const KEY_OPERATIONS: Handlers<
   'children' | 'get' | 'put' | 'delete' | 'previewDelete' | 'deletePrefix'
 > = {
   children,
-  async get({ key, revision }, { etcd, options }) {
-    const pair = await etcd.get(parseKey(key), { ...options, revision, serializable: true })
+  async get({ key, revision, isLinearizable }, { etcd, options }) {
+    const serializable = !isLinearizable
+    const pair = await etcd.get(parseKey(key), { ...options, revision, serializable })
     if (pair === null) return null
     const { value, createRevision, modRevision, version, lease } = pair
     return {
