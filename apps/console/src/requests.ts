@@ -76,8 +76,8 @@ export const REQUESTS = {
   deletePrefix: object({ prefix: key, revision: integer }),
 
   /** Lists versions up to `revision`, where 0 means the latest revision. */
-  history: object({ key, revision: integer }),
-  deletions: object({ prefix: key }),
+  history: object({ key, revision: integer, isLinearizable }),
+  deletions: object({ prefix: key, isLinearizable }),
   previewRestore: restoration,
   /**
    * Restores keys that existed at `revision` and have since been deleted. With `until`, restores

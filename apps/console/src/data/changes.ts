@@ -14,7 +14,7 @@ import { login } from './session.ts'
 const MAX_CHANGES = 15
 const RETRY_MS = 1_000
 /** Longer, because the audit log records each denied watch. */
-const REJECTED_RETRY_MS = 5_000
+const DENIED_RETRY_MS = 5_000
 /** The server sends a batch about once per second while its member is current. */
 const SILENCE_MS = 2_500
 /** A watch that is silent for this long is replaced, because its connection may be broken. */
@@ -49,13 +49,14 @@ export function useChanges(request: RequestOf<'changes'>): void {
     const connect = (prefix: Key): void => {
       follow({ ...request, prefix }, stop.signal).catch((error: unknown) => {
         if (stop.signal.aborted) return
-        const { reason, isTemporary } = RequestError.of(error)
+        const { reason } = RequestError.of(error)
         // A link can lead to permitted keys without limiting the search to them.
         if (reason === 'denied' && !hasPrefix(prefix, request.listed))
           return connect(request.listed)
         reportWatching(false)
         markGap()
-        retry = setTimeout(connect, isTemporary ? RETRY_MS : REJECTED_RETRY_MS, request.prefix)
+        const isDenied = reason === 'denied' || reason === 'unauthenticated'
+        retry = setTimeout(connect, isDenied ? DENIED_RETRY_MS : RETRY_MS, request.prefix)
       })
     }
     if (isWanted) connect(request.prefix)

@@ -405,6 +405,8 @@ test('a member reports quorum loss and still lists its keys', async () => {
   const linearizable = await Promise.allSettled([
     callApi('get', { key: 'last', revision: 0, isLinearizable: true }),
     callApi('children', { prefix: '', from: '', isLinearizable: true }),
+    callApi('history', { key: 'last', revision: 0, isLinearizable: true }),
+    callApi('deletions', { prefix: '', isLinearizable: true }),
   ])
   for (const result of linearizable)
     expect(result).toMatchObject({ reason: { message: expect.stringContaining('"unavailable"') } })

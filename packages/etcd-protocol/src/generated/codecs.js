@@ -13728,6 +13728,7 @@ export const coracle = ($root.coracle = (() => {
 
     PrefixRequest.prototype.prefix = $util.newBuffer([])
     PrefixRequest.prototype.limit = 0
+    PrefixRequest.prototype.linearizable = false
 
     PrefixRequest.encode = function (message, writer, _depth) {
       if (!writer) writer = $Writer.create()
@@ -13745,6 +13746,12 @@ export const coracle = ($root.coracle = (() => {
         message.limit !== 0
       )
         writer.uint32(16).uint32(message.limit)
+      if (
+        message.linearizable != null &&
+        $Object.hasOwnProperty.call(message, 'linearizable') &&
+        message.linearizable !== false
+      )
+        writer.uint32(24).bool(message.linearizable)
       if (message.$unknowns != null && $Object.hasOwnProperty.call(message, '$unknowns'))
         for (let i = 0; i < message.$unknowns.length; ++i) writer.raw(message.$unknowns[i])
       return writer
@@ -13782,6 +13789,12 @@ export const coracle = ($root.coracle = (() => {
             if (wireType !== 0) break
             if ((value = reader.uint32())) message.limit = value
             else delete message.limit
+            continue
+          }
+          case 3: {
+            if (wireType !== 0) break
+            if ((value = reader.bool())) message.linearizable = value
+            else delete message.linearizable
             continue
           }
         }
@@ -14209,6 +14222,7 @@ export const coracle = ($root.coracle = (() => {
     VersionsRequest.prototype.key = $util.newBuffer([])
     VersionsRequest.prototype.limit = 0
     VersionsRequest.prototype.revision = $util.Long ? $util.Long.fromBits(0, 0, false) : 0
+    VersionsRequest.prototype.linearizable = false
 
     VersionsRequest.encode = function (message, writer, _depth) {
       if (!writer) writer = $Writer.create()
@@ -14230,6 +14244,12 @@ export const coracle = ($root.coracle = (() => {
           : message.revision !== 0)
       )
         writer.uint32(24).int64(message.revision)
+      if (
+        message.linearizable != null &&
+        $Object.hasOwnProperty.call(message, 'linearizable') &&
+        message.linearizable !== false
+      )
+        writer.uint32(32).bool(message.linearizable)
       if (message.$unknowns != null && $Object.hasOwnProperty.call(message, '$unknowns'))
         for (let i = 0; i < message.$unknowns.length; ++i) writer.raw(message.$unknowns[i])
       return writer
@@ -14276,6 +14296,12 @@ export const coracle = ($root.coracle = (() => {
             )
               message.revision = value
             else delete message.revision
+            continue
+          }
+          case 4: {
+            if (wireType !== 0) break
+            if ((value = reader.bool())) message.linearizable = value
+            else delete message.linearizable
             continue
           }
         }

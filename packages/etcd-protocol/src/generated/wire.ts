@@ -821,6 +821,8 @@ export interface PrefixRequest {
   readonly prefix: Uint8Array
   /** The maximum number of results. Defaults to 1000, which is also the upper limit. */
   readonly limit: number
+  /** Waits until the member has caught up with the leader. Release 2.1 ignores this field. */
+  readonly linearizable: boolean
 }
 
 export interface PrefixUsage {
@@ -857,6 +859,8 @@ export interface VersionsRequest {
   readonly limit: number
   /** The latest revision to include, or 0 for the current revision. */
   readonly revision: Int64
+  /** Waits until the member has caught up with the leader. Release 2.1 ignores this field. */
+  readonly linearizable: boolean
 }
 
 export interface KeyVersion {

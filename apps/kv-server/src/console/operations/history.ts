@@ -39,8 +39,8 @@ export const HISTORY_OPERATIONS: Handlers<'history' | 'deletions' | 'previewRest
         hasDeletions: listed !== null,
       }
     },
-    async deletions({ prefix }, caller) {
-      const found = await listDeletions(prefix, LISTED_DELETIONS + 1, caller)
+    async deletions(request, caller) {
+      const found = await listDeletions(request, LISTED_DELETIONS + 1, caller)
       return {
         deletions: found.slice(0, LISTED_DELETIONS),
         hasMore: found.length > LISTED_DELETIONS,
@@ -96,14 +96,14 @@ export const HISTORY_OPERATIONS: Handlers<'history' | 'deletions' | 'previewRest
   }
 
 async function listDeletions(
-  prefix: string,
+  { prefix, isLinearizable = false }: RequestOf<'deletions'>,
   limit: number,
   { etcd, options }: Caller,
 ): Promise<Deletion[]> {
   const listed = parseKey(prefix)
   const { deletions } = await etcd.raw.call(
     'coracle.Inspection/Deletions',
-    { prefix: listed, limit },
+    { prefix: listed, limit, linearizable: isLinearizable },
     { ...options, timeoutMs: SCAN_TIMEOUT_MS },
   )
   return deletions.map((each) => {
@@ -122,7 +122,7 @@ async function listSources(
   caller: Caller,
 ): Promise<Source[]> {
   if (until === undefined) return revision < 1 ? [] : [{ prefix, revision }]
-  const all = await listDeletions(prefix, MAX_DELETIONS, caller)
+  const all = await listDeletions({ prefix }, MAX_DELETIONS, caller)
   // A compaction since the preview would have removed deletions from that list, so this read must fail.
   const probe = { ...caller.options, revision, countOnly: true }
   await caller.etcd.range({ prefix: parseKey(prefix) }, probe)
@@ -169,12 +169,12 @@ async function* readDeleted(
 }
 
 async function listedVersions(
-  { key, revision }: RequestOf<'history'>,
+  { key, revision, isLinearizable = false }: RequestOf<'history'>,
   { etcd, options }: Caller,
 ): Promise<Version[]> {
   const { versions, compact_revision } = await etcd.raw.call(
     'coracle.Inspection/Versions',
-    { key: parseKey(key), revision, limit: PAGE + 1 },
+    { key: parseKey(key), revision, limit: PAGE + 1, linearizable: isLinearizable },
     options,
   )
   return versions.map((version) => {
@@ -198,7 +198,7 @@ async function scanVersions(
         ...options,
         revision,
         keysOnly: true,
-        serializable: true,
+        serializable: !request.isLinearizable,
       })
       const [pair] = answer.pairs
       if (pair === undefined) break

@@ -13,15 +13,18 @@ export function keyMethods(context: ServiceContext): Record<string, Method> {
   const options = { onLearner: () => true }
   return {
     Usage: unary(async (request: wire.PrefixRequest, call): Promise<wire.UsageResponse> => {
+      if (request.linearizable) await context.readBarrier(call)
       const { total, children } = await inspect().usage(request.prefix, clampLimit(request), call)
       return { total: usageTo({ ...total, key: request.prefix }), children: children.map(usageTo) }
     }, options),
     Deletions: unary(async (request: wire.PrefixRequest, call): Promise<wire.DeletionsResponse> => {
+      if (request.linearizable) await context.readBarrier(call)
       return {
         deletions: [...(await inspect().deletions(request.prefix, clampLimit(request), call))],
       }
     }, options),
-    Versions: unary((request: wire.VersionsRequest): wire.VersionsResponse => {
+    Versions: unary(async (request: wire.VersionsRequest, call): Promise<wire.VersionsResponse> => {
+      if (request.linearizable) await context.readBarrier(call)
       const upTo = toSafeInteger(request.revision) || stateMachine.revision
       const versions: wire.KeyVersion[] = []
       for (const { revision, isDeletion } of inspect().versions(request.key, upTo))
