@@ -1,5 +1,5 @@
 # Rendered by helm from the chart in this directory, whose files have the SHA-256
-# 363ca3fdda6c22feb7078174acf557623c1d3264e67d9f9b32d87359ecfc3789
+# 12bf7221b3b2bfc7c4d24c8d087ac1d34e39e5a45c639f944f2db674c7925581
 ---
 # Source: coracle/templates/disruption-budget.yaml
 # Node drains may evict only one member at a time.
@@ -10,7 +10,7 @@ metadata:
   labels:
     app.kubernetes.io/name: coracle
     app.kubernetes.io/instance: coracle
-    app.kubernetes.io/version: "2.1.0"
+    app.kubernetes.io/version: "2.2.0"
     app.kubernetes.io/managed-by: Helm
 spec:
   maxUnavailable: 1
@@ -29,7 +29,7 @@ metadata:
   labels:
     app.kubernetes.io/name: coracle
     app.kubernetes.io/instance: coracle
-    app.kubernetes.io/version: "2.1.0"
+    app.kubernetes.io/version: "2.2.0"
     app.kubernetes.io/managed-by: Helm
 data:
   ETCD_INITIAL_CLUSTER: "coracle-0=http://coracle-0.coracle-members.default.svc:2380,coracle-1=http://coracle-1.coracle-members.default.svc:2380,coracle-2=http://coracle-2.coracle-members.default.svc:2380"
@@ -46,7 +46,7 @@ metadata:
   labels:
     app.kubernetes.io/name: coracle
     app.kubernetes.io/instance: coracle
-    app.kubernetes.io/version: "2.1.0"
+    app.kubernetes.io/version: "2.2.0"
     app.kubernetes.io/managed-by: Helm
 spec:
   selector:
@@ -64,7 +64,7 @@ metadata:
   labels:
     app.kubernetes.io/name: coracle
     app.kubernetes.io/instance: coracle
-    app.kubernetes.io/version: "2.1.0"
+    app.kubernetes.io/version: "2.2.0"
     app.kubernetes.io/managed-by: Helm
 spec:
   clusterIP: None
@@ -86,10 +86,10 @@ metadata:
   labels:
     app.kubernetes.io/name: coracle
     app.kubernetes.io/instance: coracle
-    app.kubernetes.io/version: "2.1.0"
+    app.kubernetes.io/version: "2.2.0"
     app.kubernetes.io/managed-by: Helm
   annotations:
-    checksum/rollout: "191683698497ee3820fa0b0d46fca5bd4aee2be2226fd97e5f51e787d8ca902e"
+    checksum/rollout: "287f3ec77a978810835901de70912cb4a4346f8d012e46567b9553662e5b476a"
     # Read by the checks of the next upgrade.
     coracle/chart: "coracle"
     coracle/replicas: "3"
@@ -108,7 +108,7 @@ spec:
       labels:
         app.kubernetes.io/name: coracle
         app.kubernetes.io/instance: coracle
-        app.kubernetes.io/version: "2.1.0"
+        app.kubernetes.io/version: "2.2.0"
         app.kubernetes.io/managed-by: Helm
     spec:
       automountServiceAccountToken: false
@@ -123,7 +123,7 @@ spec:
       terminationGracePeriodSeconds: 30
       containers:
         - name: coracle
-          image: "coracle:2.1.0"
+          image: "coracle:2.2.0"
           imagePullPolicy: IfNotPresent
           securityContext:
             allowPrivilegeEscalation: false
