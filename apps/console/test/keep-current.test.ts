@@ -131,7 +131,7 @@ test('a result from before the watch is outdated until it is refetched', async (
   expect(outdatedQueries.value).toBe(0)
 })
 
-test('a read that waits for a quorum is repeated when the watch falls silent', async () => {
+test('a read that waits for a quorum is retried when the watch becomes unresponsive', async () => {
   const read = vi.fn<() => Promise<number>>().mockReturnValueOnce(new Promise(() => {}))
   let shown: Query<number> = {}
   onTestFinished(keepCurrent(read.mockResolvedValue(1), { below: 'a' }, (query) => (shown = query)))

@@ -16,7 +16,7 @@ export function useQuery<Name extends Operation>(
     () =>
       keepCurrent(
         (signal) => {
-          // The server can send each read to another member than the watch.
+          // The read and the watch can be served by different members.
           const isLinearizable = options.below !== undefined && isWatching.peek()
           return request(name, isLinearizable ? { ...body, isLinearizable } : body, signal)
         },

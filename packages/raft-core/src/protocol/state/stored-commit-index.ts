@@ -1,6 +1,6 @@
 /**
  * The stored commit index carries marks in its high bits, because every storage keeps that field. A marked
- * index is beyond the end of the log, so a release that does not know the mark refuses to start.
+ * index is beyond the end of the log, so a release that does not know the mark does not start.
  */
 import type { Stored } from '../../contracts/storage.ts'
 import type { LogIndex } from '../../types.ts'
