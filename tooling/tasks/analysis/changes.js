@@ -26,10 +26,20 @@ export function changedFiles(root, base) {
   return [...tracked.filter(Boolean), ...listFiles(root, '--others')]
 }
 
-/** Returns the first and last line of each added or modified section of a file. */
+/** Returns the first and last line of each added or modified section of a file, which may have moved. */
 export function changedLines(root, base, file) {
   if (listFiles(root, '--others', '--', file).length > 0) return [[1, Infinity]]
-  return [...diff(root, base, '--unified=0', '--', file).matchAll(/^@@ \S+ \+(\d+)(?:,(\d+))?/gm)]
+  const paths = withOldPath(root, base, file)
+  const patch = diff(root, base, '--find-renames', '--unified=0', '--', ...paths)
+  return [...patch.matchAll(/^@@ \S+ \+(\d+)(?:,(\d+))?/gm)]
     .map(([, first, count = '1']) => [Number(first), Number(first) + Number(count) - 1])
     .filter(([first, last]) => first <= last)
+}
+
+/** Git detects a move only if it compares both paths. */
+function withOldPath(root, base, file) {
+  const moves = diff(root, base, '--find-renames', '--diff-filter=R', '--name-status', '-z', '--')
+  for (const [, from, to] of moves.matchAll(/R\d+\0([^\0]+)\0([^\0]+)\0/g))
+    if (to === file) return [from, to]
+  return [file]
 }

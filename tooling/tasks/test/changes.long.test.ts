@@ -5,7 +5,7 @@ import { join } from 'node:path'
 import { expect, onTestFinished, test } from 'vitest'
 import { changedFiles, changedLines } from '../analysis/changes.js'
 
-test("a branch's changes include uncommitted work, but not later commits of its base", () => {
+function createRepository() {
   const root = mkdtempSync(join(tmpdir(), 'coracle-changes-'))
   onTestFinished(() => rmSync(root, { recursive: true }))
   const config = ['user.name=t', 'user.email=t@example.com', 'commit.gpgsign=false']
@@ -19,6 +19,11 @@ test("a branch's changes include uncommitted work, but not later commits of its 
     git('commit', '-qm', file)
   }
   git('init', '-qb', 'main')
+  return { root, git, write, commit }
+}
+
+test("a branch's changes include uncommitted work, but not later commits of its base", () => {
+  const { root, git, write, commit } = createRepository()
   commit('edited', 'abcdefg')
   git('branch', 'work')
   commit('later', 'a')
@@ -33,4 +38,14 @@ test("a branch's changes include uncommitted work, but not later commits of its 
     [5, 6],
   ])
   expect(changedLines(root, 'main', 'new')).toEqual([[1, Infinity]])
+})
+
+test('only the edited lines of a moved file count as changed', () => {
+  const { root, git, commit } = createRepository()
+  commit('before', 'abcdefg')
+  git('checkout', '-qb', 'work')
+  git('mv', 'before', 'after')
+  commit('after', 'abcXefg')
+
+  expect(changedLines(root, 'main', 'after')).toEqual([[4, 4]])
 })
