@@ -22,11 +22,18 @@ function withOptionalClusterId<Fields extends object>(
     .map(([rest, known]) => (known === null ? rest : { ...rest, clusterId: known }))
 }
 
+/** The codec writes the two halves of an integer separately. */
+const runStart = fc.oneof(
+  fc.nat(1000),
+  fc.constant(2 ** 32 - 2),
+  fc.bigInt(0n, 2n ** 52n).map(Number),
+)
+
 /** Generates consecutive entries with non-decreasing terms. */
 const appended = fc
   .record({
-    term: fc.nat(1000),
-    index: fc.nat(1000),
+    term: runStart,
+    index: runStart,
     steps: fc.array(
       fc.record({
         rise: fc.nat(3),
@@ -153,6 +160,18 @@ describe('message round trip', () => {
         expect(decodeMessage(encodeMessage(message), message)).toEqual(message)
       }),
     )
+  })
+
+  test.each<[MessageType, object]>([
+    ['heartbeat', { pendingClusterId: 7 }],
+    ['heartbeat', { initialVoters: ['a', 'b'] }],
+    ['heartbeat', { expectsData: true }],
+    ['append-entries', { pendingClusterId: 7, initialVoters: ['a', 'b'], expectsData: true }],
+    ['heartbeat-reply', { priority: 0, standby: true }],
+    ['append-entries-reply', { priority: 9, standby: true }],
+  ])('preserves the optional fields of a %s message: %j', (type, optional) => {
+    const message = { ...fc.sample(messageOf(type), 1)[0]!, ...optional }
+    expect(decodeMessage(encodeMessage(message), message)).toEqual(message)
   })
 
   test('reserving header space does not change the encoded message', () => {
@@ -348,7 +367,9 @@ describe('entries', () => {
     ['have non-decreasing terms', [first, entry(6, 3), entry(7, 2)]],
     ['cannot have a higher term than the sender', [first, entry(6, 10)]],
   ])('%s', (_rule, entries) => {
+    const large = entries.map((each) => ({ ...each, data: new Uint8Array(8_192) }))
     expect(() => encodeMessage(append(entries))).toThrow(RangeError)
+    expect(() => encodeMessageParts(append(large))).toThrow(RangeError)
     expect(() => decodeMessage(forged(entries), ENDS)).toThrow(CodecError)
   })
 })

@@ -276,6 +276,14 @@ describe('when the leader is down', () => {
     expect(leaderOf(cluster)).toBe('c')
   })
 
+  test('a priority that changes during the election does not make both candidates yield', () => {
+    const cluster = ledByA({ a: 3, b: 1, c: 2 })
+    report(cluster)
+    cluster.at('c').input((raft) => raft.reconfigure(resolveOptions({ leaderPriority: 0 })))
+    cluster.stabilize()
+    expect(leaderOf(cluster)).toBe('c')
+  })
+
   test('the node with the lower id is elected if messages carry no priority', () => {
     const cluster = ledByA({ a: 1, b: 1, c: 2 })
     report(cluster)

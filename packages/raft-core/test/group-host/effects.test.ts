@@ -8,3 +8,8 @@ test('a call that has taken effect does not report no-effect if its next step is
   expect(error).toMatchObject({ code: 'STOPPED', cause })
   expect(error).not.toHaveProperty('reason')
 })
+
+test('a stop with an unknown outcome is reported unchanged', async () => {
+  const cause = new RaftError('STOPPED', 'the node was disposed')
+  await expect(afterEffect('the group was created', Promise.reject(cause))).rejects.toBe(cause)
+})

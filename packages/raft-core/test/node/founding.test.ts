@@ -373,6 +373,15 @@ describe('a sole initial member that starts empty after its cluster has grown', 
       const options = { ...onSystemClock, signal: controller.signal }
       await expect(world.start('a', options)).rejects.toBe('cancelled')
     })
+
+    test('leaves no timer running if a signal aborts its wait', async () => {
+      await using world = new World()
+      const controller = new AbortController()
+      world.transportTraits = { ...NETWORK, start: async () => controller.abort('cancelled') }
+      const options = { ...alone, handOver: true, signal: controller.signal }
+      await expect(world.start('a', options)).rejects.toBe('cancelled')
+      expect(world.timers('a')).toEqual([])
+    })
   })
 
   test('stops when the leader reaches it, however late, and the cluster keeps serving', async () => {

@@ -53,7 +53,7 @@ describe('a node without a transport', () => {
     await world.at(ID).node.close()
     await expect(startAlone(world.at(ID).storage.disk)).rejects.toMatchObject({
       code: 'WRONG_STORAGE',
-      message: expect.stringContaining('with the members'),
+      message: expect.stringContaining('with the members b, c, default'),
     })
   })
 
@@ -84,7 +84,10 @@ describe('a node without a transport', () => {
       () => node.changeMembership([{ type: 'add-learner', peer: { id: 'b', address: '' } }]),
       () => node.replaceMember({ old: ID, replacement: peer('b') }),
     ])
-      await expect(change()).rejects.toMatchObject({ code: 'MEMBERSHIP_CHANGE_REFUSED' })
+      await expect(change()).rejects.toMatchObject({
+        code: 'MEMBERSHIP_CHANGE_REFUSED',
+        message: expect.stringContaining("id: 'default', transport and the address option"),
+      })
     await node.close()
     await using restarted = await startAlone(disk)
     expect(restarted.status().membership.peers).toHaveLength(1)
@@ -113,12 +116,30 @@ describe('a sole member that restarts with a transport', () => {
     expect(node.status().membership.learners).toEqual([])
   })
 
-  test('rejects a membership that lists it with others', async () => {
+  test('can add a member without an address if its transport routes by id', async () => {
     await using world = new World()
-    const membership = voters(ID, 'b', 'c')
-    await expect(world.start(ID, { membership }, await usedDisk())).rejects.toMatchObject({
-      code: 'WRONG_STORAGE',
-      message: expect.stringContaining('has run alone'),
-    })
+    const { node } = await world.start(ID, {}, await usedDisk())
+    await world.start('b', { contacts: [peer(ID)] })
+    const adding = watchOutcome(node.addMember(peer('b')))
+    await world.tick(10)
+    expect(adding.value()?.voters).toHaveLength(2)
   })
+
+  test('accepts a membership that lists only itself', async () => {
+    await using world = new World()
+    const { machine } = await world.start(ID, { membership: voters(ID) }, await usedDisk())
+    expect(machine.state).toEqual(['x'])
+  })
+
+  test.each([[['b']], [['b', 'c']]])(
+    'rejects a membership that lists it with %j',
+    async (others) => {
+      await using world = new World()
+      const membership = voters(ID, ...others)
+      await expect(world.start(ID, { membership }, await usedDisk())).rejects.toMatchObject({
+        code: 'WRONG_STORAGE',
+        message: expect.stringContaining('has run alone'),
+      })
+    },
+  )
 })

@@ -1,4 +1,4 @@
-/** The wait of a sole initial member for a cluster that has grown from it (see protocol/founding.ts). */
+/** The wait of a sole initial member for a cluster that has grown from it (see protocol/identity/founding.ts). */
 import type { Stored } from '../../contracts/storage.ts'
 import type { Transport } from '../../contracts/transport.ts'
 import { RaftError } from '../../errors.ts'
