@@ -170,6 +170,16 @@ describe('disk faults', () => {
     },
   )
 
+  test('a transfer does not pass on a corrupt record that was compacted after its checkpoint', async () => {
+    const { faults, machine, corrupt } = await filled()
+    corrupt('OLD')
+    applyCompact(machine, machine.revision)
+    const other = await open(new SlowFiles().inner)
+    const { chunks } = (await machine.readSnapshot(other.snapshotBase()))!
+    await expect(other.writeSnapshot(metaAt(1), chunks)).rejects.toThrow('is corrupted')
+    expect(faults.at(-1)).toMatchObject({ kind: 'corruption', file: 'segments-1', isFatal: true })
+  })
+
   test('garbage collection reports a fatal error if a live record is corrupt', async () => {
     const { faults, cooperative, corrupt, shrink } = await filled()
     corrupt('NEW')

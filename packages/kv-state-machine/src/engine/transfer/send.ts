@@ -2,13 +2,14 @@
 import type { StoredSnapshot } from '@coracle/raft-core'
 import { writeVarint } from '../../bytes/varint.ts'
 import type { IoScheduler } from '../../tasks/scheduler.ts'
-import { pause, type Task } from '../../tasks/task.ts'
+import { finish, pause, type Task } from '../../tasks/task.ts'
 import { writeDead, writeKeysInfo } from '../checkpoint/checkpoint-file.ts'
 import type { StoredCheckpoint } from '../checkpoint/checkpoints.ts'
 import { countBytes, listSlices } from '../checkpoint/flusher.ts'
 import { indexBlocks } from '../index/index-file.ts'
 import { encodeColumns } from '../log/columns-codec.ts'
 import type { SegmentSlice } from '../log/segment-file.ts'
+import { removedBy } from '../mvcc/superseded.ts'
 import { type Base, sharedEnd } from './base.ts'
 import { FRAME, frame, TRANSFER_HEADER } from './frames.ts'
 
@@ -31,6 +32,10 @@ export async function sendCheckpoint(
   })
   const end = frame(FRAME.end, () => {})
 
+  // The receiver starts from the checkpoint, so it may read records that this member has compacted since.
+  const readRecords = ({ segment, count }: SegmentSlice): Promise<Uint8Array> =>
+    segment.sealed(count, (slot) => !finish(removedBy(view.sweep, view.log)).has(segment, slot))
+
   function* size(): Task<number> {
     let bytes = TRANSFER_HEADER.length + state.length + index.bytes - index.blocksAt + end.length
     for (const part of parts) {
@@ -50,6 +55,7 @@ export async function sendCheckpoint(
     }
     yield* segmentChunks(
       parts.filter((part) => !isShared(part)),
+      readRecords,
       scheduler,
     )
     for await (const pages of indexBlocks(index)) {
@@ -65,14 +71,15 @@ export async function sendCheckpoint(
 /** Streams segments, reading the next segment while the current segment is being sent. */
 async function* segmentChunks(
   parts: readonly SegmentSlice[],
+  readRecords: (part: SegmentSlice) => Promise<Uint8Array>,
   scheduler: IoScheduler,
 ): AsyncGenerator<Uint8Array, void, undefined> {
   let ahead: Promise<Uint8Array> | undefined
   try {
     for (const [at, part] of parts.entries()) {
-      const records = await (ahead ?? part.segment.sealed(part.count))
+      const records = await (ahead ?? readRecords(part))
       const next = parts[at + 1]
-      ahead = next?.segment.sealed(next.count)
+      ahead = next && readRecords(next)
       // Avoid an unhandled rejection if the transfer stops before this promise is awaited.
       ahead?.catch(() => {})
       yield* [segmentFrame(part), records]
