@@ -28,6 +28,8 @@ import {
 import { watch, watchRequest } from './watchers.ts'
 
 const EIO = new Error('EIO')
+/** Without an event loop, only later commands continue a compaction. */
+const SLOW_COMPACTION = { eventLoop: undefined as never, sweepAtOnce: 0, sweepPerCommand: 1 }
 
 async function filled(options: DurableKvStateMachineOptions = {}) {
   const files = new SlowFiles()
@@ -170,14 +172,63 @@ describe('disk faults', () => {
     },
   )
 
-  test('a transfer does not pass on a corrupt record that was compacted after its checkpoint', async () => {
-    const { faults, machine, corrupt } = await filled()
+  test.each(['an incremental', 'a full'])(
+    '%s snapshot does not pass on a corrupt record that was compacted after its checkpoint',
+    async (kind) => {
+      const { machine, corrupt } = await filled()
+      corrupt('OLD')
+      applyCompact(machine, machine.revision)
+      const other = await open(new SlowFiles().inner)
+      const transfer = async (): Promise<void> => {
+        const base = kind === 'a full' ? undefined : other.snapshotBase()
+        const { meta, chunks } = (await machine.readSnapshot(base))!
+        await other.writeSnapshot(meta, chunks)
+      }
+      await expect(transfer()).rejects.toMatchObject({ code: 'CORRUPT', reason: 'obsolete-data' })
+      expect(machine.disk?.isCorrupted).toBe(false)
+      await machine.persist(metaAt(2), { signal })
+      await transfer()
+      await other.adopt({ signal })
+      expect(pairs(read(other, 'a'))).toEqual(['a=NEW'])
+    },
+  )
+
+  test('a transfer tolerates a corrupt record that its checkpoint has yet to remove', async () => {
+    const { machine, corrupt } = await filled(SLOW_COMPACTION)
     corrupt('OLD')
     applyCompact(machine, machine.revision)
+    await machine.persist(metaAt(2), { signal })
     const other = await open(new SlowFiles().inner)
-    const { chunks } = (await machine.readSnapshot(other.snapshotBase()))!
-    await expect(other.writeSnapshot(metaAt(1), chunks)).rejects.toThrow('is corrupted')
-    expect(faults.at(-1)).toMatchObject({ kind: 'corruption', file: 'segments-1', isFatal: true })
+    const { meta, chunks } = (await machine.readSnapshot(other.snapshotBase()))!
+    await other.writeSnapshot(meta, chunks)
+    await other.adopt({ signal })
+    expect(pairs(read(other, 'a'))).toEqual(['a=NEW'])
+  })
+
+  test('garbage collection does not copy a corrupt record that is compacted during its read', async () => {
+    // Each step of the second compaction needs a turn of this loop, whose time slices end immediately.
+    let nowMs = 0
+    const eventLoop = { ...loop, now: () => (nowMs += 1_000) }
+    const files = new SlowFiles()
+    const machine = await open(files, { eventLoop, onFault() {}, fileBytes: 100_000 })
+    for (const value of ['OLD', 'NEW']) applyPut(machine, 'a', value)
+    for (let at = 0; at < 2_000; at++) applyPut(machine, `k${at}`)
+    applyPut(machine, 'a', 'LAST')
+    await machine.persist(metaAt(1), { signal })
+    applyCompact(machine, 3)
+    await machine.finishCompaction()
+    const bytes = files.inner.readNow('segments-1', 0, Infinity)
+    bytes[text(bytes).indexOf('NEW')]! ^= 1
+    const readsBefore = files.reads
+    const defragmenting = machine.defragment()
+    await until(() => files.reads > readsBefore)
+    applyCompact(machine, machine.revision)
+    // The next segment is read after the first one was copied.
+    await until(() => files.reads > readsBefore + 1)
+    await machine.persist(metaAt(2), { signal })
+    const isCorrupt = (name: string) => text(files.inner.readNow(name, 0, Infinity)).includes('OEW')
+    expect((await files.names()).filter(isCorrupt)).toEqual(['segments-1'])
+    await defragmenting
   })
 
   test('garbage collection reports a fatal error if a live record is corrupt', async () => {

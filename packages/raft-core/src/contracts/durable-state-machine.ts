@@ -25,9 +25,10 @@ export interface DurableSnapshotMeta extends SnapshotMeta {
  * - `persist` and `writeSnapshot` never run at the same time.
  * - No other method runs during `adopt`, but snapshot streams may still be open.
  *
- * If a method rejects, the node stops. The only exception is `writeSnapshot` rethrowing an error
- * from its input stream. When the node stops, `signal` is aborted and long-running calls should
- * reject promptly. Dispose the node first, then the state machine.
+ * If a method rejects, the node stops. The exceptions are `writeSnapshot` rethrowing an error from
+ * its input stream, and `readSnapshot` or its chunks throwing a `StorageError` with the reason
+ * `obsolete-data`. When the node stops, `signal` is aborted and long-running calls should reject
+ * promptly. Dispose the node first, then the state machine.
  */
 export interface DurableStateMachine<Result = unknown> extends Pick<
   StateMachine<Result>,

@@ -1,4 +1,5 @@
 import { describe, expect, test, vi } from 'vitest'
+import { StorageError } from '../../src/contracts/storage-error.ts'
 import { inspectState } from '../../src/node/snapshots/inspect-state.ts'
 import { recoverCluster } from '../../src/node/offline/recover-cluster.ts'
 import { DurableListMachine } from '../support/durable-machine.ts'
@@ -179,6 +180,40 @@ describe('a follower with a durable state machine', () => {
     await proposeAll(world, 'a', 2)
     expect(c.machine.state).toEqual(world.at('a').machine.state)
     expect(c.machine.received).toEqual(['stored'])
+  })
+
+  /** Makes the leader's current snapshot unreadable, and returns the error. */
+  function corruptSnapshot(world: World, reason?: 'obsolete-data'): StorageError {
+    const { machine } = durable(world.at('a'))
+    const { snapshot } = machine.disk
+    const error = new StorageError('CORRUPT', 'is corrupted', { location: 'a', reason })
+    const read = machine.readSnapshot.bind(machine)
+    machine.readSnapshot = () =>
+      machine.disk.snapshot === snapshot ? Promise.reject(error) : read()
+    return error
+  }
+
+  test('the leader stops if its snapshot is corrupt', async () => {
+    const { world } = await lagging()
+    await using _ = world
+    const error = corruptSnapshot(world)
+    world.heal()
+    await world.tick(5)
+    expect(await world.at('a').node.stopped).toBe(error)
+  })
+
+  test('the leader takes one more snapshot if only obsolete data is corrupt', async () => {
+    const { world, c } = await lagging()
+    await using _ = world
+    const { node, machine, events } = world.at('a')
+    await proposeAll(world, 'a', 1)
+    corruptSnapshot(world, 'obsolete-data')
+    events.length = 0
+    world.heal()
+    await world.tick(40)
+    expect(node.status().role).toBe('leader')
+    expect(c.machine.state).toEqual(machine.state)
+    expect(events.filter(({ type }) => type === 'snapshot-taken')).toHaveLength(1)
   })
 
   test('an interrupted snapshot transfer resumes within the same writeSnapshot() call', async () => {

@@ -60,7 +60,8 @@ export class StoredFile implements FileInfo {
 
   /** Reports corruption and returns an error for the caller to throw. */
   corrupted(how: string, isFatal: boolean = true): StorageError {
-    const error = this.#error('CORRUPT', `is corrupted: the file ${this.name} ${how}`)
+    const reason = isFatal ? undefined : 'obsolete-data'
+    const error = this.#error('CORRUPT', `is corrupted: the file ${this.name} ${how}`, reason)
     this.#disk.report({ kind: 'corruption', file: this.name, error, isFatal })
     return error
   }
@@ -72,10 +73,12 @@ export class StoredFile implements FileInfo {
     )
   }
 
-  #error(code: StorageError['code'], message: string): StorageError {
-    return new StorageError(code, message, {
-      location: this.#disk.location,
-    })
+  #error(
+    code: StorageError['code'],
+    message: string,
+    reason?: StorageError['reason'],
+  ): StorageError {
+    return new StorageError(code, message, { location: this.#disk.location, reason })
   }
 
   get isRemoved(): boolean {

@@ -117,8 +117,12 @@ export class GcPass {
   }
 
   async #rewrite(mvcc: MvccStore, segment: Segment): Promise<void> {
-    const { state } = this.#parts.machine
-    const [read] = await Promise.allSettled([segment.sealed(segment.count)])
+    const { state, sweeper } = this.#parts.machine
+    const found = { isCorrupt: false }
+    const reading = segment.sealed(segment.count, () => (found.isCorrupt = true))
+    const [read] = await Promise.allSettled([reading])
+    // Until a compaction has marked the corrupt record, it would be copied, and get a valid checksum.
+    if (found.isCorrupt) await sweeper.finish(this.#run)
     // Yield explicitly, because the read may have completed synchronously.
     await this.#run.scheduler.run(pause())
     // Wait until no command is being applied, because rewriting modifies the change log. Use a

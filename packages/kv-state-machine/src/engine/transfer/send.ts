@@ -34,7 +34,9 @@ export async function sendCheckpoint(
 
   // The receiver starts from the checkpoint, so it may read records that this member has compacted since.
   const readRecords = ({ segment, count }: SegmentSlice): Promise<Uint8Array> =>
-    segment.sealed(count, (slot) => !finish(removedBy(view.sweep, view.log)).has(segment, slot))
+    segment.sealed(count, (slot, error) => {
+      if (!finish(removedBy(view.sweep, view.log)).has(segment, slot)) throw error
+    })
 
   function* size(): Task<number> {
     let bytes = TRANSFER_HEADER.length + state.length + index.bytes - index.blocksAt + end.length

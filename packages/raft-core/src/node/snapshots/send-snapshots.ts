@@ -1,4 +1,5 @@
 import type { TransferSlot } from '../../contracts/group-context.ts'
+import { StorageError } from '../../contracts/storage-error.ts'
 import type { HeldSnapshot, SnapshotRest, Transport } from '../../contracts/transport.ts'
 import { assert } from '../../errors.ts'
 import type { Trace } from '../../logging/trace.ts'
@@ -280,7 +281,7 @@ export class SnapshotSender {
     message: InstallSnapshot,
     sending: Sending,
   ): Promise<{ readonly cause: unknown } | null> {
-    const { snapshots, transport, lifetime } = this.#parts
+    const { snapshots, store, transport, lifetime } = this.#parts
     const { isDisposable = false } = snapshots
     const open = (held: HeldSnapshot): Promise<SnapshotRest> => this.#open(sending, held)
     try {
@@ -288,7 +289,9 @@ export class SnapshotSender {
       await transport.sendSnapshot(message, open, { signal: sending.controller.signal })
       return null
     } catch (cause) {
-      if (sending.source.hasFailed() && !isDisposable && !lifetime.signal.aborted) throw cause
+      if (!sending.source.hasFailed() || isDisposable || lifetime.signal.aborted) return { cause }
+      if (!(cause instanceof StorageError && cause.reason === 'obsolete-data')) throw cause
+      store.noteCorrupt(sending.position)
       return { cause }
     } finally {
       // Clean up even if the connection failed before any snapshot data was read.

@@ -17,6 +17,7 @@ export class SnapshotStore {
   #newest: SnapshotMeta | null
   #interval: SnapshotInterval
   #unfinished: Unfinished | null = null
+  #isCorrupt = false
   /** Resolves when the current snapshot write finishes, even if the write fails. */
   #writing: Promise<unknown> | null = null
 
@@ -36,9 +37,14 @@ export class SnapshotStore {
     return this.#newest
   }
 
-  /** False if the latest snapshot is only a sync point, which cannot be read. */
+  /** False if the latest snapshot cannot be read, because it is only a sync point or is corrupt. */
   get hasData(): boolean {
-    return this.#snapshots.hasData ?? true
+    return (this.#snapshots.hasData ?? true) && !this.#isCorrupt
+  }
+
+  /** Reports a corrupt snapshot. It has no effect if that snapshot has been replaced. */
+  noteCorrupt({ index }: Position): void {
+    if (index === this.index) this.#isCorrupt = true
   }
 
   /** The last index of the latest snapshot. */
@@ -97,6 +103,7 @@ export class SnapshotStore {
   async #replace(meta: SnapshotMeta, work: Promise<SnapshotInterval>): Promise<void> {
     this.#interval = await this.#exclusively(work)
     this.#newest = meta
+    this.#isCorrupt = false
   }
 
   /** Records a partially received snapshot, so that its transfer can resume. */
