@@ -205,7 +205,7 @@ describe('a follower with a durable state machine', () => {
   test('the leader takes one more snapshot if only obsolete data is corrupt', async () => {
     const { world, c } = await lagging()
     await using _ = world
-    const { node, machine, events } = world.at('a')
+    const { node, machine, events, warnings } = world.at('a')
     await proposeAll(world, 'a', 1)
     corruptSnapshot(world, 'obsolete-data')
     events.length = 0
@@ -214,6 +214,7 @@ describe('a follower with a durable state machine', () => {
     expect(node.status().role).toBe('leader')
     expect(c.machine.state).toEqual(machine.state)
     expect(events.filter(({ type }) => type === 'snapshot-taken')).toHaveLength(1)
+    expect(warnings).toEqual([expect.stringContaining("Check this node's disk")])
   })
 
   test('an interrupted snapshot transfer resumes within the same writeSnapshot() call', async () => {

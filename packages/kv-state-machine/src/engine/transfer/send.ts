@@ -9,7 +9,7 @@ import { countBytes, listSlices } from '../checkpoint/flusher.ts'
 import { indexBlocks } from '../index/index-file.ts'
 import { encodeColumns } from '../log/columns-codec.ts'
 import type { SegmentSlice } from '../log/segment-file.ts'
-import { removedBy } from '../mvcc/superseded.ts'
+import { type RecordSet, removedBy } from '../mvcc/superseded.ts'
 import { type Base, sharedEnd } from './base.ts'
 import { FRAME, frame, TRANSFER_HEADER } from './frames.ts'
 
@@ -32,10 +32,12 @@ export async function sendCheckpoint(
   })
   const end = frame(FRAME.end, () => {})
 
+  let unswept: RecordSet | undefined
   // The receiver starts from the checkpoint, so it may read records that this member has compacted since.
   const readRecords = ({ segment, count }: SegmentSlice): Promise<Uint8Array> =>
     segment.sealed(count, (slot, error) => {
-      if (!finish(removedBy(view.sweep, view.log)).has(segment, slot)) throw error
+      unswept ??= finish(removedBy(view.sweep, view.log))
+      if (!unswept.has(segment, slot)) throw error
     })
 
   function* size(): Task<number> {

@@ -281,7 +281,7 @@ export class SnapshotSender {
     message: InstallSnapshot,
     sending: Sending,
   ): Promise<{ readonly cause: unknown } | null> {
-    const { snapshots, store, transport, lifetime } = this.#parts
+    const { snapshots, store, transport, lifetime, report } = this.#parts
     const { isDisposable = false } = snapshots
     const open = (held: HeldSnapshot): Promise<SnapshotRest> => this.#open(sending, held)
     try {
@@ -292,6 +292,10 @@ export class SnapshotSender {
       if (!sending.source.hasFailed() || isDisposable || lifetime.signal.aborted) return { cause }
       if (!(cause instanceof StorageError && cause.reason === 'obsolete-data')) throw cause
       store.noteCorrupt(sending.position)
+      report(
+        `the latest snapshot cannot be sent (${quote(cause)}). No data is lost, and the node takes another. Check this node's disk`,
+        'SNAPSHOT_FAILED',
+      )
       return { cause }
     } finally {
       // Clean up even if the connection failed before any snapshot data was read.
