@@ -38,7 +38,9 @@ test.each(
     const layers = [`--storage=${storage}`, `--transport=${transport}`]
     const demo = startDemo('--scripted', `--port=${await findPortRange()}`, ...layers)
     const { code, stdout, stderr } = await demo.ended
-    expect({ code, stderr }).toEqual({ code: 0, stderr: '' })
+    // The members are restored in turn, so on a slow machine the first warns that it waits for the others.
+    const errors = stderr.replaceAll(/.*\[BOOTSTRAP_BLOCKED\].*\n(\(Use .*\n)?/g, '')
+    expect({ code, errors }).toEqual({ code: 0, errors: '' })
     expect(stdout).toMatch(/\n3\. .*(n\d), which.*\1 installed a snapshot.*\n4\. /s)
     expect(stdout).toMatch(
       /\n4\. .*voters are (n\d, ){3}n\d\n.*\n5\. .*voters are (n\d, ){2}n\d\n/s,
