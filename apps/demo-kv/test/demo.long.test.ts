@@ -28,6 +28,9 @@ async function startInteractive(...args: readonly string[]) {
   return { demo, follower, request, leaderPid: Number(/kill -9 (\d+)/.exec(output)![1]) }
 }
 
+/** The members are restored in turn, so on a slow machine the first warns that it waits for the others. */
+const QUIET_RESTORE = /^(.*\[BOOTSTRAP_BLOCKED\].*\n(\(Use .*\n)?)*$/
+
 test.each(
   Object.keys(STORAGES).flatMap((storage) =>
     Object.keys(TRANSPORTS).map((transport) => [storage, transport]),
@@ -38,9 +41,7 @@ test.each(
     const layers = [`--storage=${storage}`, `--transport=${transport}`]
     const demo = startDemo('--scripted', `--port=${await findPortRange()}`, ...layers)
     const { code, stdout, stderr } = await demo.ended
-    // The members are restored in turn, so on a slow machine the first warns that it waits for the others.
-    const errors = stderr.replaceAll(/.*\[BOOTSTRAP_BLOCKED\].*\n(\(Use .*\n)?/g, '')
-    expect({ code, errors }).toEqual({ code: 0, errors: '' })
+    expect({ code, stderr }).toEqual({ code: 0, stderr: expect.stringMatching(QUIET_RESTORE) })
     expect(stdout).toMatch(/\n3\. .*(n\d), which.*\1 installed a snapshot.*\n4\. /s)
     expect(stdout).toMatch(
       /\n4\. .*voters are (n\d, ){3}n\d\n.*\n5\. .*voters are (n\d, ){2}n\d\n/s,
@@ -81,7 +82,7 @@ test('--restore starts from the backup of an earlier run', async () => {
   const { demo, request } = await startInteractive('--storage=file', `--restore=${path}`)
   expect(await request('GET /kv')).toBe('200 {"a":"1"}')
   demo.child.kill('SIGINT')
-  expect(await demo.ended).toMatchObject({ code: 0, stderr: '' })
+  expect(await demo.ended).toMatchObject({ code: 0, stderr: expect.stringMatching(QUIET_RESTORE) })
 })
 
 test.runIf(isInstalled('promtool'))('promtool accepts the metrics of every member', async () => {
