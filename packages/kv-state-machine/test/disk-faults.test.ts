@@ -216,7 +216,7 @@ describe('disk faults', () => {
     applyPut(machine, 'a', 'LAST')
     await machine.persist(metaAt(1), { signal })
     applyCompact(machine, 3)
-    await machine.finishCompaction()
+    await machine.cooperative(eventLoop).finishCompaction()
     const bytes = files.inner.readNow('segments-1', 0, Infinity)
     bytes[text(bytes).indexOf('NEW')]! ^= 1
     const readsBefore = files.reads
