@@ -29,7 +29,8 @@ async function startInteractive(...args: readonly string[]) {
 }
 
 /** The members are restored in turn, so on a slow machine the first warns that it waits for the others. */
-const QUIET_RESTORE = /^(.*\[BOOTSTRAP_BLOCKED\].*\n(\(Use .*\n)?)*$/
+const QUIET_RESTORE =
+  /^(.*a restored cluster needs all its initial members once.*\n(\(Use .*\n)?)*$/
 
 test.each(
   Object.keys(STORAGES).flatMap((storage) =>
