@@ -80,6 +80,21 @@ describe('a member that restarts at another address', () => {
   })
 })
 
+test('a member that has not yet restarted at its new address stays reachable when it leads', async () => {
+  await using world = await World.of(['a', 'b', 'c'])
+  await world.at('b').node[Symbol.asyncDispose]()
+  reachAt(world, { b: 'nowhere' })
+  const peer = { id: 'c', address: 'new:1' }
+  watchOutcome(world.at('a').node.changeMembership([{ type: 'move', peer }]))
+  await world.tick(60, ['a', 'c'])
+  expect(addressIn(world, 'c', 'c')).toBe('new:1')
+  await world.elect('c')
+  await world.tick(60, ['a', 'c'])
+  const written = watchOutcome(world.at('a').node.propose(text('by two of three')))
+  await world.tick(2, ['a', 'c'])
+  expect([written.state(), world.at('c').node.status().role]).toEqual(['done', 'leader'])
+})
+
 describe('several members that restart at other addresses', () => {
   const ids = ['a', 'b', 'c']
   const peersOf = (moved: readonly string[]) =>

@@ -103,6 +103,23 @@ describe('an advertised address', () => {
     expect([fail(9), fail(10)]).toEqual(['new', 'at-b'])
   })
 
+  test('of a leader takes effect at once, even if it is already the fallback', () => {
+    const { learn, addressOf } = open()
+    learn(asks('b', 'new'))
+    learn(leads('b', 'new'))
+    expect(addressOf('b')).toBe('new')
+  })
+
+  test('of a leader waits for its turn if it has failed before', () => {
+    const { fail, learn, addressOf } = open()
+    learn(asks('b', 'old'))
+    fail(0)
+    learn(leads('b', 'at-b'))
+    expect([addressOf('b'), fail(10), fail(20)]).toEqual(['old', 'at-b', 'old'])
+    learn(leads('b', 'new'))
+    expect(addressOf('b')).toBe('new')
+  })
+
   test('alternates at the shortest interval again after a connection', () => {
     const { addresses, fail, learn } = open()
     learn(asks('b', 'new'))

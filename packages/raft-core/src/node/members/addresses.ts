@@ -15,7 +15,7 @@ const MAX_BACKOFF = 8
 /** A member's fallback address. */
 interface Alternative {
   readonly address: string
-  /** The tick of the last address switch. */
+  /** The tick at which this address failed and was replaced, or -Infinity if it is untried. */
   readonly since: number
   /** The number of switches since the last connection. */
   readonly switches: number
@@ -96,8 +96,9 @@ export class Addresses {
   }
 
   /**
-   * Records the sender's advertised address. The address takes effect immediately if the sender is
-   * the leader or has no known address. Otherwise, it is kept as a fallback.
+   * Records the sender's advertised address. The address takes effect immediately if the sender has
+   * no known address, or if it is the leader and the address has not failed. Otherwise, it is kept
+   * as a fallback.
    */
   learn({ type, from, address }: AddressMessage, { leader, membership, foreignNodes }: Raft): void {
     const isLeader = leader === from
@@ -113,8 +114,12 @@ export class Addresses {
     if (foreignNodes.has(from) && this.#knownAddressOf(from) !== undefined) return
     // A member without the `address` option advertises its stored address, even if it has moved.
     const mayBeStale = this.#configured.has(from) && address === this.#knownAddressOf(from)
-    if (known === undefined || (isLeader && !mayBeStale)) this.#use(from, address)
-    else if (this.#alternatives.get(from)?.address !== address) this.#setAlternative(from, address)
+    // It also advertises a new stored address before it restarts there. Using that address again
+    // would discard the only one that works.
+    const alternative = this.#alternatives.get(from)
+    const hasFailed = alternative?.address === address && Number.isFinite(alternative.since)
+    if (known === undefined || (isLeader && !mayBeStale && !hasFailed)) this.#use(from, address)
+    else if (alternative?.address !== address) this.#setAlternative(from, address)
   }
 
   #setAlternative(id: NodeId, address: string): void {
