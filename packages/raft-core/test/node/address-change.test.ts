@@ -80,19 +80,71 @@ describe('a member that restarts at another address', () => {
   })
 })
 
-test('a member that has not yet restarted at its new address stays reachable when it leads', async () => {
-  await using world = await World.of(['a', 'b', 'c'])
-  await world.at('b').node[Symbol.asyncDispose]()
-  reachAt(world, { b: 'nowhere' })
-  const peer = { id: 'c', address: 'new:1' }
-  watchOutcome(world.at('a').node.changeMembership([{ type: 'move', peer }]))
-  await world.tick(60, ['a', 'c'])
-  expect(addressIn(world, 'c', 'c')).toBe('new:1')
-  await world.elect('c')
-  await world.tick(60, ['a', 'c'])
-  const written = watchOutcome(world.at('a').node.propose(text('by two of three')))
-  await world.tick(2, ['a', 'c'])
-  expect([written.state(), world.at('c').node.status().role]).toEqual(['done', 'leader'])
+describe('a member that still runs at its old address stays reachable', () => {
+  const live = ['a', 'c']
+
+  /** Starts a connected cluster that a leads. */
+  async function connect(): Promise<World> {
+    const world = await World.of(['a', 'b', 'c'])
+    for (const from of ['a', 'b']) world.receiver(from).onUp?.('c')
+    await world.settle()
+    return world
+  }
+
+  async function connectAndStopB(): Promise<World> {
+    const world = await connect()
+    await world.at('b').node[Symbol.asyncDispose]()
+    reachAt(world, { b: 'nowhere' })
+    return world
+  }
+
+  async function moveC(world: World, via: string, address: string, ids = live): Promise<void> {
+    watchOutcome(
+      world.at(via).node.changeMembership([{ type: 'move', peer: { id: 'c', address } }]),
+    )
+    await world.tick(100, ids)
+    expect(addressIn(world, 'c', 'c')).toBe(address)
+  }
+
+  async function expectWrite(world: World, via: string): Promise<void> {
+    await world.tick(100, [via, 'c'])
+    const written = watchOutcome(world.at(via).node.propose(text('by two of three')))
+    await world.tick(2, [via, 'c'])
+    expect(written.state()).toBe('done')
+  }
+
+  test('if it becomes the leader', async () => {
+    await using world = await connectAndStopB()
+    await moveC(world, 'a', 'new:1')
+    await world.elect('c')
+    await expectWrite(world, 'a')
+    expect(world.at('c').node.status().role).toBe('leader')
+  })
+
+  test('if it leads during the change', async () => {
+    await using world = await connectAndStopB()
+    await world.elect('c')
+    await moveC(world, 'c', 'new:1')
+    await expectWrite(world, 'a')
+  })
+
+  test('if its address changes twice', async () => {
+    await using world = await connectAndStopB()
+    await moveC(world, 'a', 'new:1')
+    await world.elect('a')
+    await moveC(world, 'a', 'newer:1')
+    await expectWrite(world, 'a')
+  })
+
+  test('for a member that has missed the change', async () => {
+    await using world = await connect()
+    reachAt(world, {})
+    const isMisaddressed = world.loses
+    world.loses = (message) => [message.from, message.to].includes('b') || isMisaddressed(message)
+    await moveC(world, 'a', 'new:1')
+    reachAt(world, { a: 'nowhere' })
+    await expectWrite(world, 'b')
+  })
 })
 
 describe('several members that restart at other addresses', () => {

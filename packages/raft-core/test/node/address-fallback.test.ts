@@ -24,10 +24,10 @@ function open(configured: readonly Peer[] = []) {
     addresses,
     told,
     addressOf,
-    learn(message: AddressMessage, { isForeign = false } = {}) {
+    learn(message: AddressMessage, { isForeign = false, now = 0 } = {}) {
       const leader = message.type === 'heartbeat' && !isForeign ? message.from : null
       const foreignNodes = new Map(isForeign ? [[message.from, null]] : [])
-      addresses.learn(message, { leader, membership, foreignNodes } as unknown as Raft)
+      addresses.learn(message, { leader, membership, foreignNodes } as unknown as Raft, now)
     },
     /** Reports a delivery failure, and returns the address that is used afterwards. */
     fail(now: number, id = 'b') {
@@ -104,20 +104,19 @@ describe('an advertised address', () => {
   })
 
   test('of a leader takes effect at once, even if it is already the fallback', () => {
-    const { learn, addressOf } = open()
+    const { addresses, learn, addressOf } = open()
+    addresses.connected('b')
     learn(asks('b', 'new'))
     learn(leads('b', 'new'))
     expect(addressOf('b')).toBe('new')
   })
 
-  test('of a leader waits for its turn if it has failed before', () => {
+  test('of a leader is used again after a failure, if the other address has not connected', () => {
     const { fail, learn, addressOf } = open()
-    learn(asks('b', 'old'))
-    fail(0)
+    learn(asks('b', 'other'))
+    expect(fail(0)).toBe('other')
     learn(leads('b', 'at-b'))
-    expect([addressOf('b'), fail(10), fail(20)]).toEqual(['old', 'at-b', 'old'])
-    learn(leads('b', 'new'))
-    expect(addressOf('b')).toBe('new')
+    expect(addressOf('b')).toBe('at-b')
   })
 
   test('alternates at the shortest interval again after a connection', () => {
@@ -156,6 +155,53 @@ describe('an advertised address', () => {
     const { learn, fail, told } = open()
     learn(leads('b', 'staging'), { isForeign: true })
     expect([fail(0), told.untrusted]).toEqual(['at-b', []])
+  })
+})
+
+describe('the address of the last connection', () => {
+  /** Connects to b, whose address then changes in the membership. */
+  function openAndMove() {
+    const opened = open()
+    opened.addresses.connected('b')
+    opened.addresses.follow([movedB])
+    return opened
+  }
+
+  test('is not tried while the member is silent', () => {
+    const { fail } = openAndMove()
+    expect([fail(0), fail(100)]).toEqual(['new', 'new'])
+  })
+
+  test.each([asks, leads])('is tried after the advertised address has had its turn', (says) => {
+    const { fail, learn } = openAndMove()
+    for (const now of [100, 105]) learn(says('b', 'new'), { now })
+    expect([fail(109), fail(110), fail(120)]).toEqual(['new', 'at-b', 'new'])
+  })
+
+  test("is replaced by a leader's address, unless that has failed", () => {
+    const { fail, learn, addressOf } = openAndMove()
+    learn(leads('b', 'new'))
+    fail(10)
+    learn(leads('b', 'new'))
+    expect(addressOf('b')).toBe('at-b')
+    learn(leads('b', 'newer'))
+    expect(addressOf('b')).toBe('newer')
+  })
+
+  test('is forgotten once another address has connected', () => {
+    const { addresses, fail, learn } = openAndMove()
+    learn(asks('b', 'new'))
+    addresses.connected('b')
+    learn(asks('b', 'new'))
+    expect(fail(100)).toBe('new')
+  })
+
+  test('is forgotten when the peer is removed', () => {
+    const { addresses, fail, learn } = openAndMove()
+    addresses.follow(voters('a').peers)
+    addresses.follow([movedB])
+    learn(asks('b', 'new'))
+    expect(fail(100)).toBe('new')
   })
 })
 

@@ -15,7 +15,7 @@ const MAX_BACKOFF = 8
 /** A member's fallback address. */
 interface Alternative {
   readonly address: string
-  /** The tick at which this address failed and was replaced, or -Infinity if it is untried. */
+  /** The tick at which the current address got its turn, or -Infinity if the first failure ends it. */
   readonly since: number
   /** The number of switches since the last connection. */
   readonly switches: number
@@ -39,6 +39,9 @@ export function hasAddress(message: Message): message is AddressMessage {
  *
  * If several members have moved, none of their messages arrive. The node therefore also tries the
  * addresses in its options, until it has connected to the member.
+ *
+ * A member can also be given a new address while it runs. It then advertises that address before it
+ * listens there, so the address of the last connection remains a fallback until another one connects.
  */
 export class Addresses {
   readonly #transport: Transport
@@ -49,6 +52,8 @@ export class Addresses {
   readonly #untrusted = new Set<NodeId>()
   /** Fallback addresses by member id. */
   readonly #alternatives = new Map<NodeId, Alternative>()
+  /** The address of the last connection to each peer. Empty if the transport does not report them. */
+  readonly #lastConnected = new Map<NodeId, string>()
 
   /** Addresses from the options that differ from the membership and may still be correct. */
   readonly #configured = new Map<NodeId, string>()
@@ -70,13 +75,16 @@ export class Addresses {
 
   /** Records that the current address of a member works. */
   connected(id: NodeId): void {
+    const address = this.#addressOf(id)
+    if (address === undefined) return
+    const previous = this.#lastConnected.get(id)
+    this.#lastConnected.set(id, address)
     const alternative = this.#alternatives.get(id)
     if (alternative === undefined) return
-    this.#alternatives.set(id, { ...alternative, switches: 0 })
     const configured = this.#configured.get(id)
-    if (configured === undefined) return
-    this.#alternatives.delete(id)
-    if (configured !== this.#addressOf(id)) this.#configured.delete(id)
+    if (configured !== undefined || alternative.address === previous) this.#alternatives.delete(id)
+    else this.#alternatives.set(id, { ...alternative, switches: 0 })
+    if (configured !== address) this.#configured.delete(id)
   }
 
   /**
@@ -96,11 +104,11 @@ export class Addresses {
   }
 
   /**
-   * Records the sender's advertised address. The address takes effect immediately if the sender has
-   * no known address, or if it is the leader and the address has not failed. Otherwise, it is kept
-   * as a fallback.
+   * Records the sender's advertised address. The address takes effect immediately if the sender is
+   * the leader or has no known address. Otherwise, or if it is doubtful, it is kept as a fallback.
    */
-  learn({ type, from, address }: AddressMessage, { leader, membership, foreignNodes }: Raft): void {
+  learn({ type, from, address }: AddressMessage, raft: Raft, now: number): void {
+    const { leader, membership, foreignNodes } = raft
     const isLeader = leader === from
     // Ignore addresses advertised by removed nodes.
     if (!isLeader && membership.removed.some(({ id }) => id === from)) return
@@ -109,21 +117,33 @@ export class Addresses {
     if (type === 'pre-vote' || foreignNodes.has(from)) {
       if (known === undefined) this.#untrusted.add(from)
     } else if (this.#untrusted.delete(from)) return this.#use(from, address)
-    if (address === known) return
+    if (address === known) return this.#fallBackToLastConnected(from, now)
     // Another cluster may use the same ids, and must not redirect a member's messages.
     if (foreignNodes.has(from) && this.#knownAddressOf(from) !== undefined) return
-    // A member without the `address` option advertises its stored address, even if it has moved.
-    const mayBeStale = this.#configured.has(from) && address === this.#knownAddressOf(from)
-    // It also advertises a new stored address before it restarts there. Using that address again
-    // would discard the only one that works.
-    const alternative = this.#alternatives.get(from)
-    const hasFailed = alternative?.address === address && Number.isFinite(alternative.since)
-    if (known === undefined || (isLeader && !mayBeStale && !hasFailed)) this.#use(from, address)
-    else if (alternative?.address !== address) this.#setAlternative(from, address)
+    if (known === undefined || (isLeader && !this.#isDoubtful(from, address)))
+      this.#use(from, address)
+    else this.#setAlternative(from, address)
   }
 
-  #setAlternative(id: NodeId, address: string): void {
-    this.#alternatives.set(id, { address, since: Number.NEGATIVE_INFINITY, switches: 0 })
+  /** Whether the current address of a member is more likely to work than the one that it advertises. */
+  #isDoubtful(id: NodeId, advertised: string): boolean {
+    // A member without the `address` option advertises its stored address, even if it has moved.
+    if (this.#configured.has(id) && advertised === this.#knownAddressOf(id)) return true
+    const alternative = this.#alternatives.get(id)
+    const hasFailed = alternative?.address === advertised && Number.isFinite(alternative.since)
+    return hasFailed && this.#addressOf(id) === this.#lastConnected.get(id)
+  }
+
+  /** The current address gets a full turn first, because its connection may still be opening. */
+  #fallBackToLastConnected(id: NodeId, now: number): void {
+    const address = this.#lastConnected.get(id)
+    if (address !== undefined && address !== this.#addressOf(id))
+      this.#setAlternative(id, address, now)
+  }
+
+  #setAlternative(id: NodeId, address: string, since = Number.NEGATIVE_INFINITY): void {
+    if (this.#alternatives.get(id)?.address !== address)
+      this.#alternatives.set(id, { address, since, switches: 0 })
   }
 
   /**
@@ -163,6 +183,8 @@ export class Addresses {
   }
 
   #announce(): void {
+    for (const id of this.#lastConnected.keys())
+      if (this.#addressOf(id) === undefined) this.#lastConnected.delete(id)
     const known = this.#known.filter(({ id }) => !this.#learned.has(id))
     const learned = [...this.#learned].map(([id, address]) => ({ id, address }))
     this.#transport.setPeers([...known, ...learned], [...this.#untrusted])
