@@ -188,6 +188,14 @@ describe('the address of the last connection', () => {
     expect(addressOf('b')).toBe('newer')
   })
 
+  test('does not displace the new address while the member still advertises the old one', () => {
+    const { fail, learn } = openAndMove()
+    learn(asks('b', 'at-b'))
+    expect(fail(0)).toBe('at-b')
+    learn(asks('b', 'at-b'))
+    expect(fail(10)).toBe('new')
+  })
+
   test('is forgotten once another address has connected', () => {
     const { addresses, fail, learn } = openAndMove()
     learn(asks('b', 'new'))
