@@ -153,7 +153,7 @@ export interface TransportHandlers {
   onDown?(peer: NodeId): void
   /**
    * Called when a connection to a peer is established. A newly started node uses this notification
-   * to find or elect a leader sooner. It also tells a node which address of a peer works.
+   * to find or elect a leader sooner. A node also assumes that the peer's current address works.
    */
   onUp?(peer: NodeId): void
 }

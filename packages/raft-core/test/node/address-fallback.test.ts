@@ -196,6 +196,15 @@ describe('the address of the last connection', () => {
     expect(fail(10)).toBe('new')
   })
 
+  test('takes turns with the stored address, if the member advertises a third one', () => {
+    const { fail, learn } = openAndMove()
+    const tried = [0, 100, 200, 300, 400, 500].map((now) => {
+      learn(asks('b', 'typo'), { now })
+      return fail(now + 50)
+    })
+    expect(tried).toEqual(['typo', 'at-b', 'new', 'typo', 'at-b', 'new'])
+  })
+
   test('is forgotten once another address has connected', () => {
     const { addresses, fail, learn } = openAndMove()
     learn(asks('b', 'new'))

@@ -41,7 +41,8 @@ export function hasAddress(message: Message): message is AddressMessage {
  * addresses in its options, until it has connected to the member.
  *
  * A member can also be given a new address while it runs. It then advertises that address before it
- * listens there, so the address of the last connection remains a fallback until another one connects.
+ * listens there. So if a member advertises an address that has not connected, the address of the last
+ * connection becomes the fallback.
  */
 export class Addresses {
   readonly #transport: Transport
@@ -159,8 +160,15 @@ export class Addresses {
     if (alternative === undefined || address === undefined) return
     const { since, switches } = alternative
     if (now - since < minTicks * Math.min(1 + Math.floor(switches / 4), MAX_BACKOFF)) return
-    this.#alternatives.set(id, { address, since: now, switches: switches + 1 })
-    this.#use(id, alternative.address)
+    // If the membership has a third address, that is next. `learn` restores the last connected one.
+    const stored = this.#knownAddressOf(id) ?? address
+    const isThird = stored !== address && stored !== alternative.address
+    const [next, fallback] =
+      isThird && address === this.#lastConnected.get(id)
+        ? [stored, alternative.address]
+        : [alternative.address, address]
+    this.#alternatives.set(id, { address: fallback, since: now, switches: switches + 1 })
+    this.#use(id, next)
   }
 
   #use(id: NodeId, address: string): void {
