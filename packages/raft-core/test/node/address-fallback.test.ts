@@ -13,11 +13,11 @@ const asks = (from: string, address: string) => preVote({ from, term: 2, last: [
 const leads = (from: string, address: string) => heartbeat({ from, term: 2, address })
 
 /** The addresses of node a, whose other member is b. Node c was removed. */
-function open(configured: readonly Peer[] = []) {
+function open(configured: readonly Peer[] = [], transport: object = {}) {
   const told = { peers: [] as readonly Peer[], untrusted: [] as readonly string[] }
   const setPeers: Transport['setPeers'] = (peers, untrusted = []) =>
     void Object.assign(told, { peers, untrusted })
-  const addresses = new Addresses({ setPeers } as Transport, [])
+  const addresses = new Addresses({ ...transport, setPeers } as Transport, [])
   addresses.start(membership.peers, configured)
   const addressOf = (id: string) => told.peers.find((peer) => peer.id === id)?.address
   return {
@@ -211,6 +211,15 @@ describe('the address of the last connection', () => {
     addresses.connected('b')
     learn(asks('b', 'new'))
     expect(fail(100)).toBe('new')
+  })
+
+  test('is not forgotten on a shared transport, which also reports inbound connections', () => {
+    const { addresses, fail, learn } = open([], { raftGroup: {} })
+    addresses.connected('b')
+    addresses.follow([movedB])
+    learn(asks('b', 'at-b'))
+    addresses.connected('b')
+    expect(fail(0)).toBe('at-b')
   })
 
   test('is forgotten when the peer is removed', () => {

@@ -63,8 +63,12 @@ For a Unix socket, use a URL such as \`unix:///run/coracle.sock\`, or \`unixs://
 \`unix://localhost:2379\` creates a socket file named \`localhost:2379\`. The member removes stale sockets at startup and
 its own sockets at shutdown.
 
-To change a member's peer URLs, run \`member update\`, or restart the member with a new \`--initial-advertise-peer-urls\`.
-Restarting with that flag unchanged or omitted does not undo a \`member update\`.
+To change a member's peer URLs, restart it with a new \`--initial-advertise-peer-urls\`, and with \`--listen-peer-urls\` to match.
+Restarting with the advertised URLs unchanged or omitted does not undo a \`member update\`.
+
+You can also run \`member update ID --peer-urls=URLS\` first. It needs a quorum, transfers leadership away from the member, and
+cuts the member off for up to a few election timeouts. Restart that member at its new URLs before you restart any other, because the
+others remember its old URLs only in memory. Either way, move one member at a time.
 
 \`--initial-cluster\` and \`--initial-advertise-peer-urls\` may use different host names for the same member if both resolve
 to the same address.

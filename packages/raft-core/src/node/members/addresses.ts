@@ -53,7 +53,7 @@ export class Addresses {
   readonly #untrusted = new Set<NodeId>()
   /** Fallback addresses by member id. */
   readonly #alternatives = new Map<NodeId, Alternative>()
-  /** The address of the last connection to each peer. Empty if the transport does not report them. */
+  /** The address of the last connection to each peer. Empty if the transport cannot tell. */
   readonly #lastConnected = new Map<NodeId, string>()
 
   /** Addresses from the options that differ from the membership and may still be correct. */
@@ -79,7 +79,8 @@ export class Addresses {
     const address = this.#addressOf(id)
     if (address === undefined) return
     const previous = this.#lastConnected.get(id)
-    this.#lastConnected.set(id, address)
+    // A shared transport also reports inbound connections, which prove nothing about the address.
+    if (this.#transport.raftGroup === undefined) this.#lastConnected.set(id, address)
     const alternative = this.#alternatives.get(id)
     if (alternative === undefined) return
     const configured = this.#configured.get(id)
