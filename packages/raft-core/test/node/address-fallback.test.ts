@@ -167,16 +167,19 @@ describe('the address of the last connection', () => {
     return opened
   }
 
-  test('is not tried while the member is silent', () => {
+  test('is not tried while no message arrives from the member', () => {
     const { fail } = openAndMove()
     expect([fail(0), fail(100)]).toEqual(['new', 'new'])
   })
 
-  test.each([asks, leads])('is tried after the advertised address has had its turn', (says) => {
-    const { fail, learn } = openAndMove()
-    for (const now of [100, 105]) learn(says('b', 'new'), { now })
-    expect([fail(109), fail(110), fail(120)]).toEqual(['new', 'at-b', 'new'])
-  })
+  test.each([asks, leads])(
+    'is tried after the advertised address has failed for an election timeout',
+    (message) => {
+      const { fail, learn } = openAndMove()
+      for (const now of [100, 105]) learn(message('b', 'new'), { now })
+      expect([fail(109), fail(110), fail(120)]).toEqual(['new', 'at-b', 'new'])
+    },
+  )
 
   test("is replaced by a leader's address, unless that has failed", () => {
     const { fail, learn, addressOf } = openAndMove()
@@ -196,7 +199,7 @@ describe('the address of the last connection', () => {
     expect(fail(10)).toBe('new')
   })
 
-  test('takes turns with the stored address, if the member advertises a third one', () => {
+  test('alternates with the stored address, if the member advertises a third one', () => {
     const { fail, learn } = openAndMove()
     const tried = [0, 100, 200, 300, 400, 500].map((now) => {
       learn(asks('b', 'typo'), { now })

@@ -67,7 +67,7 @@ To change a member's peer URLs, restart it with a new \`--initial-advertise-peer
 Restarting with the advertised URLs unchanged or omitted does not undo a \`member update\`.
 
 You can also run \`member update ID --peer-urls=URLS\` first. It needs a quorum, transfers leadership away from the member, and
-cuts the member off for up to a few election timeouts. Restart that member at its new URLs before you restart any other, because the
+makes the member unreachable for a few election timeouts. Restart that member at its new URLs before you restart any other, because the
 others remember its old URLs only in memory. Either way, move one member at a time.
 
 \`--initial-cluster\` and \`--initial-advertise-peer-urls\` may use different host names for the same member if both resolve

@@ -15,7 +15,7 @@ const MAX_BACKOFF = 8
 /** A member's fallback address. */
 interface Alternative {
   readonly address: string
-  /** The tick at which the current address got its turn, or -Infinity if the first failure ends it. */
+  /** The tick since which the current address is tried, or -Infinity to switch at the first failure. */
   readonly since: number
   /** The number of switches since the last connection. */
   readonly switches: number
@@ -53,7 +53,7 @@ export class Addresses {
   readonly #untrusted = new Set<NodeId>()
   /** Fallback addresses by member id. */
   readonly #alternatives = new Map<NodeId, Alternative>()
-  /** The address of the last connection to each peer. Empty if the transport cannot tell. */
+  /** The address of the last connection to each peer. Empty on a shared transport, or without `onUp`. */
   readonly #lastConnected = new Map<NodeId, string>()
 
   /** Addresses from the options that differ from the membership and may still be correct. */
@@ -107,7 +107,8 @@ export class Addresses {
 
   /**
    * Records the sender's advertised address. The address takes effect immediately if the sender is
-   * the leader or has no known address. Otherwise, or if it is doubtful, it is kept as a fallback.
+   * the leader or has no known address. It is kept as a fallback otherwise, or if the current
+   * address is more likely to work.
    */
   learn({ type, from, address }: AddressMessage, raft: Raft, now: number): void {
     const { leader, membership, foreignNodes } = raft
@@ -122,13 +123,13 @@ export class Addresses {
     if (address === known) return this.#fallBackToLastConnected(from, now)
     // Another cluster may use the same ids, and must not redirect a member's messages.
     if (foreignNodes.has(from) && this.#knownAddressOf(from) !== undefined) return
-    if (known === undefined || (isLeader && !this.#isDoubtful(from, address)))
+    if (known === undefined || (isLeader && !this.#prefersCurrent(from, address)))
       this.#use(from, address)
     else this.#setAlternative(from, address)
   }
 
   /** Whether the current address of a member is more likely to work than the one that it advertises. */
-  #isDoubtful(id: NodeId, advertised: string): boolean {
+  #prefersCurrent(id: NodeId, advertised: string): boolean {
     // A member without the `address` option advertises its stored address, even if it has moved.
     if (this.#configured.has(id) && advertised === this.#knownAddressOf(id)) return true
     const alternative = this.#alternatives.get(id)
@@ -136,7 +137,7 @@ export class Addresses {
     return hasFailed && this.#addressOf(id) === this.#lastConnected.get(id)
   }
 
-  /** The current address gets a full turn first, because its connection may still be opening. */
+  /** The current address is still tried for `minTicks`, because its connection may be opening. */
   #fallBackToLastConnected(id: NodeId, now: number): void {
     const address = this.#lastConnected.get(id)
     if (address !== undefined && address !== this.#addressOf(id))
